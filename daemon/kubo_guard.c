@@ -5,16 +5,23 @@
 #include <unistd.h>
 
 #include "daemon/kubo_rules.h"
+#include "http/socket_user.h"
 #include "ipfs/http_guard.h"
 
-/* Both are constant after kubo_guard_start. The port is 0 if none is guarded. */
+/* These are constant after kubo_guard_start. The port is 0 if none is guarded. */
 static unsigned guarded_port;
+static uint8_t guarded_ip[16];
+static size_t guarded_ip_len;
 static struct kubo_known home;
 
 bool kubo_guard_refuses(char ret_user[KUBO_USER_NAME_MAX])
 {
-	const uid_t owner = kubo_local_listener(guarded_port);
+	uid_t owner = KUBO_NO_OWNER;
 
+	/* The second way works on any kernel, but takes milliseconds, and ignores the IP address.
+	 */
+	if (socket_listener_user(guarded_ip, guarded_ip_len, (uint16_t)guarded_port, &owner) < 0)
+		owner = kubo_local_listener(guarded_port);
 	if (!kubo_rules_is_stranger(&home, owner, geteuid()))
 		return false;
 	kubo_local_user_name(owner, ret_user);
@@ -41,5 +48,6 @@ void kubo_guard_start(const char *folder, const struct multiaddr *address)
 	if (kubo_memory_load(folder, &memory) == 0)
 		home = memory.home;
 	guarded_port = kubo_local_port(address).number;
+	guarded_ip_len = (size_t)multiaddr_ip(address, guarded_ip);
 	http_guard_set(check_listener);
 }

@@ -15,9 +15,8 @@
 #define ANSWER_MS 2000
 #define FIRST_ANSWER_MS 5000
 
-/* pinfs-kubo writes these files in its folder. The first has the path of the last repository. */
+/* pinfs-kubo writes the path of the last repository to this file in its folder. */
 #define USED_FILE "repository"
-#define LOG_FILE "kubo.log"
 
 static const char *variable(const char *name)
 {
@@ -185,8 +184,8 @@ static bool remembers_kubo(const char *folder)
 }
 
 /* Returns whether the peer in @folder expects content at @repository. The user ends that by
- * removing the file *@ret. A missing USED_FILE counts as removed only beside the log of an earlier
- * start, since the script's folder may be another one now, or on the missing disk. */
+ * removing the file *@ret. Without USED_FILE, the user has removed that, or has brought the peer to
+ * a new machine. */
 static bool is_expected(const char *folder, const struct path *repository, struct path *ret)
 {
 	const char *script_folder = variable("PINFS_KUBO_FOLDER");
@@ -194,8 +193,7 @@ static bool is_expected(const char *folder, const struct path *repository, struc
 	*ret = path_in(script_folder, USED_FILE);
 	if (was_used(ret->s, repository))
 		return true;
-	if (!remembers_kubo(folder) ||
-	    (path_lacks(script_folder, USED_FILE) && path_has(script_folder, LOG_FILE)))
+	if (!remembers_kubo(folder) || path_lacks(script_folder, USED_FILE))
 		return false;
 	*ret = path_in(folder, KUBO_MEMORY_FILE);
 	return true;

@@ -114,6 +114,28 @@ bool socket_users_are_known(int listener)
 	return own.any.sa_family == AF_UNIX || ask_kernel(&own, &none, &answer) == 0;
 }
 
+int socket_listener_user(const uint8_t *ip, size_t n, uint16_t port, uid_t *ret)
+{
+	union address at = { .room = { 0 } }, none = at;
+	struct inet_diag_msg answer = { 0 };
+	int r;
+
+	if (n == sizeof(at.v4.sin_addr)) {
+		at.v4 = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(port) };
+		memcpy(&at.v4.sin_addr, ip, n);
+	} else if (n == sizeof(at.v6.sin6_addr)) {
+		at.v6 = (struct sockaddr_in6){ .sin6_family = AF_INET6, .sin6_port = htons(port) };
+		memcpy(&at.v6.sin6_addr, ip, n);
+	} else {
+		return -EINVAL;
+	}
+	none.any.sa_family = at.any.sa_family;
+	r = ask_kernel(&at, &none, &answer);
+	if (r == 0)
+		*ret = answer.idiag_uid;
+	return r;
+}
+
 /* Whether all users exist in the user namespace of this process. */
 static bool has_all_users(void)
 {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* Finds the user who opened the accepted connection @fd. Returns 0, -ENOENT if the user is unknown,
@@ -18,3 +19,7 @@ int socket_user(int fd, uid_t *ret);
 /* Returns whether the kernel supports socket_user for connections to the socket @listener. It tests
  * this by looking up @listener itself. */
 bool socket_users_are_known(int listener);
+
+/* Finds the user whose socket would accept a TCP connection to @port at the IP address @ip, which
+ * has @n bytes, 4 or 16. Returns 0 or -errno. */
+int socket_listener_user(const uint8_t *ip, size_t n, uint16_t port, uid_t *ret);

@@ -236,11 +236,9 @@ kubo_ended() {
 	stage "the peer remembers it, whatever the account has used last"
 	ln -s "$PINFS" "$programs/pinfs"
 	echo /elsewhere >"$HOME/.local/share/pinfs/repository"
-	for data in "$HOME/.local/share" "$HOME/other"; do
-		XDG_DATA_HOME=$data run timeout 30 "$project/packages/pinfs-kubo"
-		[ "$status" -eq 1 ]
-		[[ $output == *"$repository is missing"*"first run: rm "*/kubo-id* ]]
-	done
+	run timeout 30 "$project/packages/pinfs-kubo"
+	[ "$status" -eq 1 ]
+	[[ $output == *"$repository is missing"*"first run: rm "*/kubo-id* ]]
 	[ -z "$(ls "$repository")" ]
 
 	stage "the file of the first message is removed"

@@ -219,7 +219,7 @@ connects() {
 
 	stage "a member of an earlier release has lost its repository"
 	pinfs_stop "$(mnt 12)"
-	rm -r "$(repository 12)" "$BATS_FILE_TMPDIR/data12" "$(cfg 12)"/kubo-{network,id}
+	rm -r "$(repository 12)" "$BATS_FILE_TMPDIR/data12" "$(cfg 12)/kubo-network"
 	run_both 12
 	wait_for 60 grep -x open "$(cfg 12)/kubo-network"
 	exchange 11 12

@@ -130,7 +130,7 @@ forget() {
 	at alice 'echo later >~/pinfs/files/photos/file; sync ~/pinfs/files/'
 	wait_for 30 has_copies alice 1/1 photos
 	stop alice
-	at alice 'rm -r ~/.ipfs ~/.local/share/pinfs/repository'
+	at alice 'rm -r ~/.ipfs ~/.local/share/pinfs'
 	start alice ./run ''
 	wait_for 30 has_copies alice 0/1 photos
 	page_open docs/recovery.md "Restore one folder or pin"
