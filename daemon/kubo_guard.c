@@ -48,6 +48,6 @@ void kubo_guard_start(const char *folder, const struct multiaddr *address)
 	if (kubo_memory_load(folder, &memory) == 0)
 		home = memory.home;
 	guarded_port = kubo_local_port(address).number;
-	guarded_ip_len = (size_t)multiaddr_ip(address, guarded_ip);
+	guarded_ip_len = multiaddr_ip(address, guarded_ip);
 	http_guard_set(check_listener);
 }
