@@ -286,7 +286,12 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 		  status_get(txn, row.serial, &status) == 0;
 	is_direct = has_pin && pin_state_is_direct(&row, &tracker->pin);
 	if (has_pin && !(is_direct && (facts->reasons & KEEP_FOR_HISTORY))) {
+		const struct op *op = ops_find(tracker, false, row.serial);
+
 		facts->former = former_pin_of(&status, &record);
+		/* An attempt has seen Kubo's pin, and its result is not stored yet. */
+		if (facts->former == FORMER_PIN_NONE && op && (op->owns_pin || op->was_listed))
+			facts->former = FORMER_PIN_POSSIBLE;
 		facts->is_direct = is_direct;
 	} else if ((facts->reasons & KEEP_RECORD) ||
 		   (notes_find_last_version(txn, cid, &note) == 0 &&
