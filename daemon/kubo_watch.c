@@ -120,6 +120,11 @@ static void find_repository(const struct tracker_kubo *kubo, const struct start 
 		view->fault = start->failure;
 }
 
+static bool is_period_of(const struct period *period, const struct tracker_kubo *kubo)
+{
+	return period->since_ns == kubo->since_ns && strcmp(period->id, kubo->id) == 0;
+}
+
 /* Sets *@ret_kubo, and replaces the view if a new period has begun. */
 static void update_view(struct kubo_watch *watch, struct tracker_kubo *ret_kubo)
 {
@@ -129,8 +134,7 @@ static void update_view(struct kubo_watch *watch, struct tracker_kubo *ret_kubo)
 
 	tracker_kubo(cluster_tracker(watch->cluster), ret_kubo);
 	read_start(watch->opt->config_folder, &start);
-	if (before->since_ns == ret_kubo->since_ns && strcmp(before->id, ret_kubo->id) == 0 &&
-	    strcmp(before->token, start.token) == 0)
+	if (is_period_of(before, ret_kubo) && strcmp(before->token, start.token) == 0)
 		return;
 	view.period.since_ns = ret_kubo->since_ns;
 	memcpy(view.period.id, ret_kubo->id, sizeof(view.period.id));
@@ -349,6 +353,21 @@ static void report_damage(const struct kubo_watch *watch, struct problems *probl
 		     fact_flag("manual", !view->is_own || !view->is_supervised));
 }
 
+/* The view is that of the last tick, so Kubo may have recovered since. */
+static void report_fault(const struct kubo_watch *watch, const struct tracker_kubo *kubo,
+			 struct problems *problems)
+{
+	const struct kubo_fault_report *fault = &watch->view.fault;
+
+	if (!is_period_of(&watch->view.period, kubo))
+		return;
+	if (fault->kind == KUBO_FAULT_CORRUPT)
+		report_damage(watch, problems);
+	else if (status_fault(fault->error, strlen(fault->error)) == FAULT_DISK_FULL &&
+		 (!kubo->up || !kubo_fault_has_pinned_since()))
+		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
+}
+
 void kubo_watch_problems(struct kubo_watch *watch, struct problems *problems)
 {
 	const struct kubo_memory *memory;
@@ -361,11 +380,7 @@ void kubo_watch_problems(struct kubo_watch *watch, struct problems *problems)
 	memory = &watch->memory;
 	if (kubo.asked && !kubo.up)
 		report_down(watch, &kubo, problems);
-	if (watch->view.fault.kind == KUBO_FAULT_CORRUPT)
-		report_damage(watch, problems);
-	else if (status_fault(watch->view.fault.error, strlen(watch->view.fault.error)) ==
-		 FAULT_DISK_FULL)
-		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
+	report_fault(watch, &kubo, problems);
 	if (memory->replaced[0]) {
 		problems_add(problems, PROBLEM_KUBO_CHANGED, fact_text("id", memory->latest.id),
 			     fact_text("replaced", memory->replaced),

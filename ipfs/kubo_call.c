@@ -169,6 +169,7 @@ static int read_result(struct kubo_call *call, const struct http_answer *answer,
 		return r;
 	if (!call->ops->stream && !call->answered)
 		return err_set(e, -EBADMSG, "unexpected EOF");
+	kubo_fault_note_success((const char *)call->path.data);
 	return 0;
 }
 

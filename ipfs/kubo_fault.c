@@ -2,7 +2,7 @@
 
 #include <fnmatch.h>
 #include <pthread.h>
-#include <stdbool.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +11,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct kubo_fault_report noted;
+static atomic_bool has_pinned;
 
 static bool is_quoted(const char *message, const char *at)
 {
@@ -71,10 +72,22 @@ void kubo_fault_note(const char *command, const char *message)
 
 	if (fault == KUBO_FAULT_NONE || !can_prove(command, fault))
 		return;
+	atomic_store(&has_pinned, false);
 	pthread_mutex_lock(&lock);
 	if (fault >= noted.kind)
 		noted = kubo_fault_describe(message);
 	pthread_mutex_unlock(&lock);
+}
+
+void kubo_fault_note_success(const char *command)
+{
+	if (strncmp(command, "pin/add?", strlen("pin/add?")) == 0 || strstr(command, "&pin=true"))
+		atomic_store(&has_pinned, true);
+}
+
+bool kubo_fault_has_pinned_since(void)
+{
+	return atomic_load(&has_pinned);
 }
 
 struct kubo_fault_report kubo_fault_take(void)

@@ -1,6 +1,6 @@
 /*
  * Recognises the errors of the LevelDB in which Kubo has its list of pins, the folder datastore/ of
- * its repository. Kubo goes on answering after these errors, but does not get over them.
+ * its repository. Kubo still answers after these errors, but does not recover from them.
  * Source: goleveldb (journal.Writer, errors.ErrCorrupted).
  *
  * A process has several clients but one Kubo, so it has one report. Any thread may call the
@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* A later value is more severe. */
@@ -34,6 +35,13 @@ struct kubo_fault_report kubo_fault_describe(const char *message);
 
 /* Notes that the RPC call @command, such as "pin/rm?arg=CID", has failed with @message. */
 void kubo_fault_note(const char *command, const char *message);
+
+/* Notes that the RPC call @command has succeeded. */
+void kubo_fault_note_success(const char *command);
+
+/* Returns whether Kubo has pinned something since the last fault. That shows the end of a write
+ * error even if the restart of Kubo has gone unnoticed. */
+bool kubo_fault_has_pinned_since(void);
 
 /* Returns the most severe fault that was noted since the last call of this function. */
 struct kubo_fault_report kubo_fault_take(void);

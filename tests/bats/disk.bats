@@ -12,6 +12,10 @@ setup() {
 teardown() {
 	journey_log
 	[ ! -e "$M.pid" ] || pinfs_stop "$M"
+	if [ -L "$BATS_FILE_TMPDIR/kubo" ]; then # The repository is on the disk of this test.
+		kubo_stop
+		rm "$BATS_FILE_TMPDIR/kubo"
+	fi
 	umount -l "$D" 2>/dev/null || true
 }
 
@@ -219,8 +223,6 @@ full_and_not_ready() {
 	kubo_start
 	wait_for 30 status_is "$(cid_of "some content")" pinned
 	fails grep "Kubo's disk is full" "$M/health/problems"
-	kubo_stop
-	rm "$kubo"
 }
 
 # pin_named NAME: prints the CID of the present pin with this name.

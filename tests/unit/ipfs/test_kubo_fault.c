@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include "ipfs/kubo_fault.h"
+#include "util/container.h"
 
 #define CORRUPTION                                                                                 \
 	"leveldb/table: corruption on data-block (pos=0): checksum mismatch [file=000004.ldb]"
@@ -41,4 +42,19 @@ TEST(the_most_severe_fault_of_a_call_for_pins_is_taken_once)
 	kubo_fault_note("pin/rm?arg=x", "write /r/datastore/000005.log" NO_SPACE);
 	assert_int_equal(KUBO_FAULT_CORRUPT, kubo_fault_take().kind);
 	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_take().kind);
+}
+
+TEST(only_a_successful_pin_shows_that_a_write_error_has_ended)
+{
+	static const char *const pins[] = { "pin/add?arg=x", "block/put?mhlen=32&pin=true" };
+
+	for (size_t i = 0; i < ARRAY_LEN(pins); i++) {
+		kubo_fault_note(pins[i], "write /r/datastore/000005.log" NO_SPACE);
+		kubo_fault_note_success("pin/ls?arg=x");
+		kubo_fault_note_success("block/put?mhlen=32&pin=false");
+		assert_false(kubo_fault_has_pinned_since());
+		kubo_fault_note_success(pins[i]);
+		assert_true(kubo_fault_has_pinned_since());
+		assert_int_equal(KUBO_FAULT_STUCK, kubo_fault_take().kind);
+	}
 }
