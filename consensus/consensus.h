@@ -215,6 +215,8 @@ struct consensus_sync {
 	/* Number of missing blocks that no peer could provide. Their requests are retried. */
 	uint64_t lost;
 	int64_t lost_ms; /* when @lost last increased (clock_mono_ms) */
+	/* The last merge has failed, as on a full disk, so the blocks of @coming stay missing. */
+	bool cannot_merge;
 };
 
 /* ---- replacing the whole pinset ---- */

@@ -102,15 +102,16 @@ static struct finding *find(const struct findings *all, const struct peerid *pee
 
 /* ---- gaps in the history ---- */
 
-/* A few blocks are under way after each change. */
+/* A few blocks are under way after each change. They are no gap while the peer can merge them. */
 static json_int_t count_missing_blocks(const struct cluster *cluster)
 {
 	struct consensus_sync sync;
 
 	if (!cluster->consensus || !cluster_sync(cluster, &sync))
 		return 0;
-	return (json_int_t)sync.lost +
-	       (sync.coming >= CATCH_UP_BLOCKS_MIN ? (json_int_t)sync.coming : 0);
+	if (sync.coming < CATCH_UP_BLOCKS_MIN && !sync.cannot_merge)
+		return (json_int_t)sync.lost;
+	return (json_int_t)sync.lost + (json_int_t)sync.coming;
 }
 
 int spot_check_add_to_ping(const struct cluster *cluster, json_t *ping)

@@ -88,6 +88,7 @@ void dag_count(struct dag *dag, unsigned merged, unsigned failed)
 	if (now.lost > dag->state.lost)
 		dag->state.lost_ms = clock_mono_ms();
 	dag->state.lost = now.lost;
+	dag->state.cannot_merge = dag->full;
 	pthread_mutex_unlock(&dag->lock);
 }
 
