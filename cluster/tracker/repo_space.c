@@ -238,10 +238,21 @@ static void end_watches(struct list *watches, int status, const struct err *e)
 
 static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e);
 
+/* An automatic collection that has not reached Kubo is only postponed, and the absence of Kubo has
+ * its own report. */
+static bool is_gc_failure(const struct repo_gc *gc, int status)
+{
+	if (status == 0 || status == -ECANCELED)
+		return false;
+	return gc->call || gc->occasion != RESCUE_BEFORE_AUTOMATIC_GC ||
+	       !kubo_monitor_is_connection_error(status);
+}
+
 static void on_gc_done(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct repo_space *space = &tracker->space;
+	const bool has_failed = is_gc_failure(&space->gc, status);
 	struct err failed = { 0 };
 	struct list ended;
 	int r = 0;
@@ -254,7 +265,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	space->gc.is_running = false;
 	if (status < 0 && e)
 		space->gc.error = *e;
-	if (status < 0 && status != -ECANCELED && e && space->gc.failure.code == 0)
+	if (has_failed && e && space->gc.failure.code == 0)
 		space->gc.failure = *e;
 	pthread_mutex_unlock(&tracker->lock);
 	note_gc_end(tracker);
