@@ -5,6 +5,7 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/network.h"
 
 /* Expects that bob lacks a copy, and is stuck until the fault ends. */
 static void expect_reports_about_bob(void)
@@ -34,6 +35,35 @@ static void a_copy_does_not_count_if_its_holder_cannot_store_the_pin(void)
 	set_disk_full(bob, true);
 	save(alice, "trip/hotel.txt");
 	wait_for(STORE_TIME);
+	expect_reports_about_bob();
+}
+
+/* Bob fetches the newest changes first, so he has all pins about which a spot check asks. With
+ * nearly all seeds, the early pin reaches him only when his disk is full. */
+static void a_copy_does_not_count_if_its_holder_has_stored_only_later_pins(void)
+{
+	static const char *const paths[] = { "early/1.txt", "late/1.txt", "late/2.txt" };
+
+	network_set_delay(200 * MILLISECOND);
+	share_a_folder(2);
+	stop(bob);
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+		save(alice, paths[i]);
+		wait_for(STORE_TIME);
+	}
+	unplug(bob);
+	start(bob);
+	plug_in(bob);
+	for (int64_t waited = 0; !is_listed(bob, "late") && waited < MINUTE; waited += MILLISECOND)
+		wait_for(MILLISECOND);
+	unplug(bob);
+	wait_for(SECOND / 2); /* A disk that fills up during a commit would stop the peer. */
+	bob->copies_on_write = true;
+	set_disk_full(bob, true);
+	plug_in(bob);
+	wait_for(STORE_TIME);
+	if (!is_listed(bob, "late"))
+		wrong("bob should have the later folder");
 	expect_reports_about_bob();
 }
 
@@ -83,11 +113,30 @@ static void a_change_is_not_stored_until_a_kubo_confirms_its_copy(void)
 	settle();
 }
 
+static void an_automatic_collection_that_finds_no_kubo_is_no_lasting_problem(void)
+{
+	share_a_folder(2);
+	save(alice, "trip/plan.txt");
+	settle();
+	expect_versions_to_end(8 * DAY);
+	save(bob, "trip/hotel.txt");
+	wait_for(3 * SECOND); /* The peer is busy, so it looks at its disk before its Kubo. */
+	stop_kubo(bob);
+	set_disk_full(bob, true);
+	wait_for(MINUTE);
+	set_disk_full(bob, false);
+	settle();
+	if (!expect_no_problem_if_whole())
+		wrong("the cluster should be whole");
+}
+
 const struct scenario report_scenarios[] = {
 	SCENARIO(a_change_is_not_stored_until_a_kubo_confirms_its_copy),
 	SCENARIO(a_copy_does_not_count_while_its_kubo_is_stopped),
 	SCENARIO(a_copy_does_not_count_if_its_holder_cannot_store_the_pin),
+	SCENARIO(a_copy_does_not_count_if_its_holder_has_stored_only_later_pins),
 	SCENARIO(a_copy_does_not_count_if_its_holder_cannot_fetch_it),
+	SCENARIO(an_automatic_collection_that_finds_no_kubo_is_no_lasting_problem),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_kubo),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_pin),
 	{ NULL },

@@ -70,6 +70,19 @@ static void a_collection_restores_lost_pins_that_the_peer_has_not_noticed_yet(vo
 	expect_history_to_last_a_week();
 }
 
+static void a_collection_restores_a_lost_pin_whose_status_is_not_stored_yet(void)
+{
+	set_up_cluster(2);
+	save(alice, "trip/plan.txt");
+	if (!wait_for_pin(bob, STORE_TIME) ||
+	    !fiber_wait(&node_of(bob)->synced, time_running() + STORE_TIME))
+		wrong("bob does not store the version");
+	lose_pins(bob, true);
+	collect_through_peer(bob);
+	settle();
+	expect_own_copy(bob);
+}
+
 static void a_damaged_copy_gets_its_lost_pin_back_and_does_not_count(void)
 {
 	struct cid bad, good;
@@ -181,6 +194,7 @@ static void content_that_was_added_stays_until_raft_has_decided_about_its_pin(vo
 const struct scenario rescue_scenarios[] = {
 	SCENARIO(the_history_is_pinned_again_each_time_that_kubo_loses_its_pins),
 	SCENARIO(a_collection_restores_lost_pins_that_the_peer_has_not_noticed_yet),
+	SCENARIO(a_collection_restores_a_lost_pin_whose_status_is_not_stored_yet),
 	SCENARIO(a_damaged_copy_gets_its_lost_pin_back_and_does_not_count),
 	SCENARIO(after_a_loss_of_pins_automatic_collections_wait_for_the_dismissal),
 	SCENARIO(an_empty_kubo_is_filled_again_and_is_no_loss_of_pins),
