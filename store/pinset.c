@@ -244,6 +244,18 @@ int pinset_iter_serials(const struct store_txn *txn, uint64_t after, struct pins
 	return cursor_open(txn, TABLE_PINS, &ret->cursor);
 }
 
+int pinset_first_after(const struct store_txn *txn, uint64_t after, struct pin_row *ret)
+{
+	struct pinset_iter iter;
+	int r = pinset_iter_serials(txn, after, &iter);
+
+	if (r < 0)
+		return r;
+	r = pinset_next(&iter, ret);
+	pinset_iter_end(&iter);
+	return r;
+}
+
 int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset_iter *ret)
 {
 	*ret = (struct pinset_iter){ .txn = txn, .after = before, .back = true };

@@ -147,6 +147,10 @@ int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset
 int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
 		     struct pinset_iter *ret);
 
+/* Reads the first row with a serial above @after. Returns 0, -ENOENT if there is none, or another
+ * -errno. */
+int pinset_first_after(const struct store_txn *txn, uint64_t after, struct pin_row *ret);
+
 /* Reads the next row of an iteration. Returns 0, or -ENOENT at the end. */
 int pinset_next(struct pinset_iter *iter, struct pin_row *ret);
 

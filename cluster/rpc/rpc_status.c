@@ -242,14 +242,9 @@ static int status_walk_lists(struct status_walk *walk, const struct store_txn *t
 static int status_walk_all(struct status_walk *walk, const struct store_txn *txn,
 			   struct rpc_pin_info *ret)
 {
-	struct pinset_iter iter;
 	struct pin_row row;
-	int r = pinset_iter_serials(txn, walk->place.serial, &iter);
+	int r = pinset_first_after(txn, walk->place.serial, &row);
 
-	if (r < 0)
-		return r;
-	r = pinset_next(&iter, &row);
-	pinset_iter_end(&iter);
 	if (r < 0)
 		return r;
 	walk->place.serial = row.serial;

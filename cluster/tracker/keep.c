@@ -227,14 +227,9 @@ bool keep_forbids_unpin(struct tracker *tracker, const struct cid *cid, unsigned
 
 static int next_pin(const struct store_txn *txn, uint64_t *serial, struct cid *ret)
 {
-	struct pinset_iter iter;
 	struct pin_row row;
-	int r = pinset_iter_serials(txn, *serial, &iter);
+	const int r = pinset_first_after(txn, *serial, &row);
 
-	if (r < 0)
-		return r;
-	r = pinset_next(&iter, &row);
-	pinset_iter_end(&iter);
 	if (r < 0)
 		return r;
 	*serial = row.serial;
