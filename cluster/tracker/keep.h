@@ -1,5 +1,5 @@
 /*
- * Says why this peer *keeps* a CID, which means that its Kubo must go on pinning it. Unpins,
+ * Says why this peer *keeps* a CID, which means that its Kubo must still pin it. Unpins,
  * rescues and scrubs all ask here. The reasons are computed from the pinset, the statuses, the
  * notes, the records and the unpin queue, and are not stored.
  *

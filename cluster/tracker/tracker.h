@@ -8,7 +8,7 @@
  * The files, from the lowest to the highest. Each calls only files that are listed before it:
  *   runtime.c        reference count, scheduling, and the delivery of events
  *   pin_state.c      the stored states of a pin, and their transitions
- *   keep.c           why Kubo must go on pinning a CID
+ *   keep.c           why Kubo must still pin a CID
  *   ops.c            the operations in progress: their states, and how many may run
  *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
  *   damage.c         the copies that have bad blocks
@@ -35,7 +35,7 @@
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
  *   hold       a peer holds a copy of each pin that is allocated to it
- *   keep       this peer keeps a CID while Kubo must go on pinning it, for any reason (keep.h)
+ *   keep       this peer keeps a CID while Kubo must still pin it, for any reason (keep.h)
  *   rank       the priority of a pin in the queue
  *   handover   describes a copy of a pin that is allocated to other peers. This peer keeps the
  *              copy until those peers have the content

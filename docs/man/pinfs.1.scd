@@ -491,7 +491,7 @@ _kubo-id_
 	*pinfs-kubo* starts no other. Delete it if that Kubo is gone for good.
 
 _kubo-by-default_
-	This file of *--init* says that nobody has chosen Kubo's default address, so
+	This file of *--init* says that no user has set Kubo's default address, so
 	*pinfs-kubo* avoids another person's Kubo there.
 
 _kubo-start_, _kubo-request_
