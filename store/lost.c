@@ -85,14 +85,21 @@ bool lost_has(const struct store_txn *txn, const struct cid *cid)
 	return find(txn, cid, &found);
 }
 
-void lost_set_policy(struct store *store, enum lost_policy policy)
+void lost_set_shared(struct store *store, bool is_shared)
 {
-	store->check.lost_policy = (int)policy;
+	store->check.is_shared = is_shared;
+}
+
+void lost_set_dismissed(struct store *store, bool is_dismissed)
+{
+	store->check.is_dismissed = is_dismissed;
 }
 
 enum lost_policy lost_get_policy(const struct store_txn *txn)
 {
-	return (enum lost_policy)txn->store->check.lost_policy;
+	if (!txn->store->check.is_shared)
+		return LOST_ALONE;
+	return txn->store->check.is_dismissed ? LOST_DISMISSED : LOST_AWAITED;
 }
 
 static bool allows(const struct lost_value *value, uint32_t sum)

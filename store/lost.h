@@ -46,8 +46,12 @@ enum lost_policy {
 	LOST_DISMISSED, /* A user does without the pins, so snapshots may lack them. */
 };
 
-/* Sets the policy, which is LOST_ALONE at first. Any thread may call it. */
-void lost_set_policy(struct store *store, enum lost_policy policy);
+/* Says whether there are other raft members. The engine calls this as soon as it knows them, which
+ * is before it can receive an entry. Any thread may call it. */
+void lost_set_shared(struct store *store, bool is_shared);
+
+/* Says whether a user has dismissed the report of each lost pin. Any thread may call it. */
+void lost_set_dismissed(struct store *store, bool is_dismissed);
 
 /* Returns the policy of the store of @txn. */
 enum lost_policy lost_get_policy(const struct store_txn *txn);

@@ -20,7 +20,7 @@ struct pinset_check {
 	atomic_bool is_damaged; /* A repair is due. */
 	atomic_int failure;     /* The -errno of the last repair, or 0. */
 	_Atomic uint64_t n_repairs;
-	atomic_int lost_policy; /* An enum lost_policy. */
+	atomic_bool is_shared, is_dismissed; /* They determine the enum lost_policy. */
 
 	/* Only the writer thread uses the next fields. */
 	struct pinset_scan scan;

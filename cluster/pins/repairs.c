@@ -119,28 +119,24 @@ static void ask(struct repairs *repairs)
 		repairs->is_busy = false;
 }
 
-static enum lost_policy choose_policy(struct cluster *cluster)
+/* The result is false without lost pins, so that a new loss is awaited at once. */
+static bool are_losses_dismissed(struct cluster *cluster)
 {
-	enum lost_policy policy = LOST_AWAITED;
 	struct lost_pin pin = { .serial = 0 };
 	struct dismissals dismissals;
-	struct peerid members[2];
+	bool is_dismissed = false;
 	struct store_txn *txn;
 
-	if (cluster_peerset(cluster, members, ARRAY_LEN(members)) < 2)
-		return LOST_ALONE;
-	if (store_read(cluster->opt.store, &txn) < 0)
-		return LOST_AWAITED;
+	if (!cluster_has_peerset(cluster) || store_read(cluster->opt.store, &txn) < 0)
+		return false;
 	dismissals_read(cluster, &dismissals);
 	while (lost_next(txn, &pin) == 0) {
-		policy = dismissals_cover(&dismissals, PROBLEM_PINSET_DAMAGED, pin.lost_ms)
-			     ? LOST_DISMISSED
-			     : LOST_AWAITED;
-		if (policy == LOST_AWAITED)
+		is_dismissed = dismissals_cover(&dismissals, PROBLEM_PINSET_DAMAGED, pin.lost_ms);
+		if (!is_dismissed)
 			break;
 	}
 	store_read_end(txn);
-	return policy;
+	return is_dismissed;
 }
 
 void repairs_tick(struct cluster *cluster)
@@ -150,7 +146,7 @@ void repairs_tick(struct cluster *cluster)
 	struct store_txn *txn;
 	int r;
 
-	lost_set_policy(cluster->opt.store, choose_policy(cluster));
+	lost_set_dismissed(cluster->opt.store, are_losses_dismissed(cluster));
 	if (repairs->n_known != n_repairs) {
 		repairs->n_known = n_repairs;
 		repairs->next_ms = 0;

@@ -22,6 +22,7 @@
 #include "consensus/raft/libraft/stored_log.h"
 #include "consensus/raft/raft_node_internal.h"
 #include "store/applied.h"
+#include "store/lost.h"
 #include "util/clock.h"
 #include "util/path.h"
 
@@ -49,6 +50,7 @@ static int render_store(struct store *store, struct spool *ret, struct err *e)
 	int r = store_read(store, &txn);
 
 	if (r == 0) {
+		lost_set_shared(store, false); /* A new cluster has no other source of pins. */
 		r = image_render(txn, ret);
 		store_read_end(txn);
 	}

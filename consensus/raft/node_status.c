@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "consensus/raft/raft_node_internal.h"
+#include "store/lost.h"
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/timer.h"
@@ -163,8 +164,10 @@ void node_status_update(struct raft_node *node)
 	bool known = n > 0 || node->phase == PHASE_BLANK;
 
 	report_leader(node, leader ? leader : "");
-	if (known)
+	if (known) {
+		lost_set_shared(node->opt.store, n > 1);
 		report_member_changes(node, members, n);
+	}
 	for (size_t i = 0; i < n; i++) {
 		const struct member_view *old =
 		    member_of(view->members, view->n_members, members[i].id);

@@ -59,8 +59,10 @@ TEST_WITH(a_damaged_pin_enters_no_snapshot_and_takes_changes_once_it_is_lost, be
 	assert_int_equal(-EUCLEAN, image_render(txn, &image));
 	assert_int_equal(1, pinset_repair(txn, &lines));
 	assert_int_equal(0, image_render(txn, &image));
-	lost_set_policy(f->store, LOST_AWAITED);
+	lost_set_shared(f->store, true);
 	assert_int_equal(-EUCLEAN, image_render(txn, &image));
+	lost_set_dismissed(f->store, true);
+	assert_int_equal(0, image_render(txn, &image));
 	assert_int_equal(0, store_commit(txn));
 	assert_pin(f, 1, NULL);
 	one_change(&entry, 2, 1, "a", "b");
