@@ -30,17 +30,22 @@ static const char *variable(const char *name)
 static void collect(const struct config *config, struct kubo_port port,
 		    struct kubo_situation *situation)
 {
+	struct kubo_config client = config->kubo;
 	struct kubo_answer answer;
 
 	situation->is_local = port.number != 0;
 	situation->is_named = *variable(KUBO_ADDRESS_VARIABLE);
 	situation->memory_error = kubo_memory_load(config->folder, &situation->memory);
 	kubo_local_repository(NULL, &situation->repository);
-	probe_kubo_within(&config->kubo, situation->repository.is_own ? ANSWER_MS : FIRST_ANSWER_MS,
-			  &answer);
-	situation->answers = answer.up;
 	situation->self = geteuid();
 	situation->owner = kubo_local_listener(port.number);
+	if (kubo_rules_avoids_port(situation))
+		client.auth_secret = NULL; /* Another person must not learn the password. */
+	probe_kubo_within(&client, situation->repository.is_own ? ANSWER_MS : FIRST_ANSWER_MS,
+			  &answer);
+	situation->answers = answer.up;
+	if (situation->owner == KUBO_NO_OWNER) /* A Kubo may have started just now. */
+		situation->owner = kubo_local_listener(port.number);
 }
 
 static struct kubo_port next_free(struct kubo_port port)

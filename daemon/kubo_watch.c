@@ -125,6 +125,16 @@ static bool is_period_of(const struct period *period, const struct tracker_kubo 
 	return period->since_ns == kubo->since_ns && strcmp(period->id, kubo->id) == 0;
 }
 
+/* A Kubo can have ended before the tracker notices that, and its port can then be another
+ * person's. So the listener counts only when that Kubo has newly answered. */
+static uid_t find_owner(const struct kubo_watch *watch, const struct tracker_kubo *kubo)
+{
+	if (is_period_of(&watch->view.period, kubo))
+		return watch->view.kubo.owner;
+	return kubo_local_listener(
+	    kubo_local_port(&watch->opt->kubo_config->node_multiaddress).number);
+}
+
 /* Sets *@ret_kubo, and replaces the view if a new period has begun. */
 static void update_view(struct kubo_watch *watch, struct tracker_kubo *ret_kubo)
 {
@@ -142,8 +152,7 @@ static void update_view(struct kubo_watch *watch, struct tracker_kubo *ret_kubo)
 	find_repository(ret_kubo, &start, &view);
 	if (ret_kubo->up) {
 		memcpy(view.kubo.id, ret_kubo->id, sizeof(view.kubo.id));
-		view.kubo.owner = kubo_local_listener(
-		    kubo_local_port(&watch->opt->kubo_config->node_multiaddress).number);
+		view.kubo.owner = find_owner(watch, ret_kubo);
 	}
 	if (kubo_rules_is_other_person(view.kubo.owner, geteuid()))
 		kubo_local_user_name(view.kubo.owner, view.other_user);
@@ -216,9 +225,10 @@ static void remember(struct kubo_watch *watch, const struct tracker_kubo *kubo)
 	struct kubo_sighting sighting;
 	struct err e = { 0 };
 	const int r = kubo_memory_load(watch->opt->config_folder, &stored);
+	const bool is_unreadable = r != -EBADMSG && path_error_is_failure(r);
 
-	if (r != -EBADMSG && path_error_is_failure(r))
-		return;
+	if (is_unreadable)
+		stored = watch->memory;
 	memory = stored;
 	if (kubo->up && kubo->id[0]) {
 		describe_sighting(watch, kubo, &sighting);
@@ -228,7 +238,7 @@ static void remember(struct kubo_watch *watch, const struct tracker_kubo *kubo)
 	    strcmp(memory.latest.id, watch->memory.latest.id) != 0)
 		log_warn("Kubo has changed from %s to %s; pinning the content again",
 			 memory.replaced, memory.latest.id);
-	if (!watch->is_read_only && !kubo_memory_equal(&memory, &stored))
+	if (!watch->is_read_only && !is_unreadable && !kubo_memory_equal(&memory, &stored))
 		is_written(watch, kubo_memory_save(watch->opt->config_folder, &memory, &e), &e);
 	pthread_mutex_lock(&watch->lock);
 	watch->memory = memory;
@@ -387,7 +397,8 @@ void kubo_watch_problems(struct kubo_watch *watch, struct problems *problems)
 			     fact_time("time", memory->since_ms * NS_PER_MS));
 		problems_set_period(problems, memory->since_ms, memory->since_ms);
 	}
-	if (watch->view.other_user[0]) {
+	/* A dismissal names the period of the problem, which only the memory has. */
+	if (watch->view.other_user[0] && strcmp(memory->latest.id, watch->view.kubo.id) == 0) {
 		problems_add(problems, PROBLEM_KUBO_OF_OTHER_USER,
 			     fact_text("user", watch->view.other_user),
 			     fact_text("memory", memory_file(watch).s));

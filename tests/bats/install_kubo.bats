@@ -481,6 +481,26 @@ other_kubo() {
 	stop_both
 }
 
+# bats test_tags=root
+@test "a program of another user at Kubo's port does not get the password" {
+	real_kubo
+	local -a becoming
+	"$PINFS" --init
+	config_set "$HOME/.ipfs-cluster" '.ipfs_connector.ipfshttp.auth_secret = "bearer:sesame"'
+	becoming other
+	"${becoming[@]}" /usr/bin/python3 -uc 'import socket
+server = socket.create_server(("127.0.0.1", 5001))
+print("listening")
+while True:
+    print(server.accept()[0].recv(65536))' >"$log.requests" 3>&- &
+	echo $! >"$log.other"
+	wait_for 10 grep listening "$log.requests"
+	run_both
+	stop_both
+	grep "POST /api/v0/id" "$log.requests"
+	fails grep sesame "$log.requests"
+}
+
 # refuses_other: starts the Kubo of another user at port 5001, and checks that the running peer gives it nothing.
 refuses_other() {
 	local folder empty_folder=QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn # A new repository pins it.
