@@ -115,6 +115,28 @@ static void restore_pin(struct rescue_case *lost)
 		end_case(lost, r, NULL);
 }
 
+/* Finds out whether Kubo has all blocks of the CID, without fetching any. */
+static void find_tree(struct rescue_case *lost, kubo_walk_done done)
+{
+	const struct kubo_walk_options local_walk = { .purpose = KUBO_WALK_FIND,
+						      .tree.root = &lost->cid,
+						      .is_direct = lost->is_direct };
+	const int r =
+	    kubo_walk(lost->rescue->tracker->opt.kubo, &local_walk, done, lost, &lost->call);
+
+	if (r < 0)
+		end_case(lost, r, NULL);
+}
+
+/* A copy that lacks a block prevents the collection, as its pin would have done. */
+static void on_copy(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
+{
+	struct rescue_case *lost = arg;
+
+	if (!end_if_failed(lost, status == -ENOENT ? -EIO : status, e))
+		restore_pin(lost);
+}
+
 /* Makes the copy stop counting, so that an attempt or a scrub checks it. Writer's thread. */
 static int write_loss(struct store_txn *txn, struct store_batch *batch)
 {
@@ -148,11 +170,16 @@ static int write_loss(struct store_txn *txn, struct store_batch *batch)
 static void on_loss_written(struct store_batch *batch, int status)
 {
 	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
+	const bool needs_walk = lost->former == FORMER_PIN_CERTAIN && !lost->is_direct &&
+				kubo_pin_root_fetches(&lost->cid);
 
 	if (status == 0 && lost->changed != 0)
 		results_publish(lost->rescue->tracker, &lost->changed, 1);
-	if (!lost->has_root || lost->rescue->is_stopped)
+	if (!lost->has_root || lost->rescue->is_stopped ||
+	    (needs_walk && lost->rescue->occasion == RESCUE_IN_ROUND))
 		end_case(lost, 0, NULL);
+	else if (needs_walk)
+		find_tree(lost, on_copy);
 	else
 		restore_pin(lost);
 }
@@ -211,10 +238,7 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 {
 	struct rescue_case *lost = arg;
 	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
-	const struct kubo_walk_options local_walk = { .purpose = KUBO_WALK_FIND,
-						      .tree.root = &lost->cid,
-						      .is_direct = lost->is_direct };
-	int r;
+	int r = 0;
 
 	if (end_if_failed(lost, status, e))
 		return;
@@ -225,7 +249,7 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 	if (lost->former == FORMER_PIN_CERTAIN)
 		r = kubo_block_find(kubo, &lost->cid, on_root, lost, &lost->call);
 	else
-		r = kubo_walk(kubo, &local_walk, on_tree, lost, &lost->call);
+		find_tree(lost, on_tree);
 	if (r < 0)
 		end_case(lost, r, NULL);
 }
@@ -309,8 +333,6 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 	if (record.is_gone) /* For the pinset, an attempt fetches the copy like a new one. */
 		facts->former =
 		    facts->reasons & KEEP_FOR_HISTORY ? FORMER_PIN_POSSIBLE : FORMER_PIN_NONE;
-	if (facts->former == FORMER_PIN_CERTAIN && !facts->is_direct && kubo_pin_root_fetches(cid))
-		facts->former = FORMER_PIN_POSSIBLE;
 }
 
 static bool has_case(const struct rescue *rescue, const struct cid *cid)

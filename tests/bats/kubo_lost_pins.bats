@@ -60,3 +60,29 @@ has_block() {
 	ipfs pin ls -t recursive "$thesis"
 	[ "$(ipfs --offline cat "$thesis/text")" = chapter ]
 }
+
+@test "a damaged copy that cannot get its lost pin back prevents a collection until it is healed" {
+	local folder=$BATS_TEST_TMPDIR/folder root good bad garbage
+	mkdir "$folder"
+	echo good >"$folder/good"
+	echo bad >"$folder/bad"
+	start_both
+	read -r bad good root < <(ipfs add -rq --hash blake3 --pin=false "$folder" | xargs)
+	touch "$mount/pins/$root.json"
+	wait_for 30 test -e "$mount/status/by/pinned/$root.json"
+	stop_pid "$supervisor"
+	rm -r "$HOME/.ipfs/datastore"
+	ipfs block rm "$bad"
+	start_both
+	wait_for 30 grep "^Kubo has lost pins" "$mount/health/problems"
+	echo 1 >"$mount/ipfs/gc"
+	wait_for 30 grep "collection has failed.*lost its pin of $root" "$mount/health/problems"
+	has_block "$good"
+
+	stage "the block returns"
+	ipfs add -Q --hash blake3 --pin=false "$folder/bad"
+	garbage=$(ipfs add -Q --pin=false <<<garbage)
+	echo 1 >"$mount/ipfs/gc"
+	wait_for 60 fails has_block "$garbage"
+	[ "$(ipfs --offline cat "$root/good" "$root/bad" | xargs)" = "good bad" ]
+}
