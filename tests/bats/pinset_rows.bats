@@ -26,9 +26,14 @@ peer_with() {
 	pins_fill "$2"
 }
 
-# flip WHAT [FILE]
+# flip WHAT [FILE]: a running peer pauses meanwhile, because its commits move rows and reuse pages.
 flip() {
-	python3 "$project/tests/bats/lib/flip-row.py" "${2:-$C/lmdb/data.mdb}" "$victim" "$1"
+	local pid="" status=0
+	[ ! -e "$M.pid" ] || pid=$(cat "$M.pid")
+	[ -z "$pid" ] || kill -STOP "$pid"
+	python3 "$project/tests/bats/lib/flip-row.py" "${2:-$C/lmdb/data.mdb}" "$victim" "$1" || status=$?
+	[ -z "$pid" ] || kill -CONT "$pid"
+	return "$status"
 }
 
 # check_says PATTERN: whether pinfs --check prints such a line. It fails in any case without Kubo.
