@@ -195,7 +195,7 @@ leave_copy() {
 	touch "$M/files/stored/swap" # the log keeps only the new time of the folder
 	rm "$M/files/stored/swap"
 	sync "$M/files/"
-	echo new >"$M/files/unstored/new"
+	echo new >>"$M/files/unstored/new" # A draft would stay unfinished if the kill overtook its close.
 	pinfs_kill9 "$M"
 	leave_copy stored "$stored"
 	leave_copy unstored "$unstored"

@@ -56,6 +56,8 @@ has_copies() {
 # store_only_on WHO FOLDER: makes a folder whose only copy is on that machine.
 store_only_on() {
 	at "$1" "mkdir ~/pinfs/files/$2; echo $2 >~/pinfs/files/$2/file; sync ~/pinfs/files/"
+	# Alice records only a version that she has held.
+	wait_for 30 at alice "test -e ~/pinfs/status/by/pinned/\$(jq -r .cid ~/pinfs/by-name/$2/*.json).json"
 	wait_for 30 at "$1" "jq '.replication_factor_min = 1 | .replication_factor_max = 1 | .allocations = [\"$1-pc\"]' \
 		~/pinfs/by-name/$2/*.json >~/pin.json; cp ~/pin.json ~/pinfs/by-name/$2/*.json"
 	wait_for 30 has_copies alice 1/1 "$2"
