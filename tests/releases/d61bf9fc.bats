@@ -71,9 +71,11 @@ alice$ sync ~/pinfs/files/
 alice$ cat ~/pinfs/status/files                # prints nothing after a few seconds
 alice$ cat ~/pinfs/status/{missing,conflicts}  # prints nothing after a few seconds
 alice$ rsync -a ~/pinfs/files/ ~/my-files/
-alice$ rsync -a --checksum --delete --dry-run --itemize-changes ~/pinfs/files/ ~/my-files/ # prints nothing
-alice$ cp -a ~/pinfs/files/photos~versions ~/photos-versions
+alice$ rsync -a --checksum --delete --dry-run --itemize-changes ~/pinfs/files/ ~/my-files/
 EOF
+	# files/ itself has the time of the last change of the pinset, such as a new expiry of an earlier version.
+	[[ -z $output || $output == ".d..t...... ./" ]]
+	typed 'alice$ cp -a ~/pinfs/files/photos~versions ~/photos-versions'
 	grep -r ENCRYPTED "$H/photos-versions"
 
 	stage "From the backup of the files"
