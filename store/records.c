@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "store/holes.h"
 #include "store/internal.h"
 #include "store/status.h"
 #include "types/hash.h"
@@ -290,8 +291,12 @@ static int open_record(struct store_txn *txn, const struct pin_row *row, const s
 	struct tally_row tally;
 	int r = status_get(txn, row->serial, &status);
 
-	if (r < 0 || status.status != STATUS_PINNED)
+	if (r < 0)
 		return r == -ENOENT ? 0 : r;
+	if (status.status == STATUS_PIN_ERROR && holes_is_usable(txn, &pin->cid))
+		status.since_ns = clock_now_ns();
+	else if (status.status != STATUS_PINNED)
+		return 0;
 	r = tally_get(txn, row->cid, row->cid_len, &tally);
 	if (r < 0 || has_open(&tally))
 		return r;
@@ -388,8 +393,10 @@ int records_note_status(struct store_txn *txn, uint64_t serial, enum status stat
 	struct pin_row row;
 	int r;
 
+	if (status == STATUS_PINNED || status == STATUS_PIN_ERROR)
+		return records_open(txn, serial);
 	if (status != STATUS_REMOTE)
-		return status == STATUS_PINNED ? records_open(txn, serial) : 0;
+		return 0;
 	r = pinset_row(txn, serial, &row);
 	if (r == 0)
 		r = version_info_may_be_in(row.value, row.value_len)

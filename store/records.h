@@ -2,7 +2,8 @@
  * The records are this peer's own history of files/. They are not replicated, so no other machine
  * can change them. A record has the pin of one present version, and the time during which this peer
  * has held it:
- * - It *opens* in the transaction in which the version gets the status `pinned`.
+ * - It *opens* in the transaction in which the version gets the status `pinned`, or its
+ *   partial copy becomes usable (holes.h).
  * - It *closes* in the transaction in which that pin changes or leaves the pinset, or gets the
  *   status `remote`. A pin that is still a present version opens another record when it is pinned
  *   again.
@@ -110,7 +111,7 @@ uint64_t records_count_postponed(const struct store_txn *txn, uint64_t max);
 /* ---- changes ---- */
 
 /* Opens a record for the pin @serial, if this store keeps records, and the pin is a present version
- * with the status `pinned` that has none. Returns 0 or -errno. */
+ * with a whole or usable copy that has none. Returns 0 or -errno. */
 int records_open(struct store_txn *txn, uint64_t serial);
 
 /* Closes the open records that are outdated. Call it after the pinset was replaced, or after an

@@ -68,6 +68,11 @@ static bool has_healed_block(const struct damaged_copy *copy)
 	return false;
 }
 
+void tracker_retry_holes(struct tracker *tracker)
+{
+	atomic_store(&tracker->retries_holes, true);
+}
+
 static void retry_healed_pins(struct tracker *tracker)
 {
 	const uint64_t n_healed = kubo_damage_counts().healed;

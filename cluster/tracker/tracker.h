@@ -95,6 +95,20 @@ struct pace;
 struct path;
 struct tracker;
 
+/* The most blocks in a struct block_question. */
+#define TRACKER_QUESTION_MAX 256
+
+/* A question of a fetch that makes no progress: which of its blocks are not worth waiting for? */
+struct block_question {
+	const struct cid *blocks;
+	size_t n;
+	/* The answer, which is false at first: each member lacks the block, or cannot be reached.
+	 */
+	bool is_unavailable[TRACKER_QUESTION_MAX];
+	/* Reports the answer exactly once, also if the cluster is closing. */
+	void (*done)(struct block_question *question);
+};
+
 /* The tracker's callbacks, which run on the loop's thread. Each may be NULL; a predicate that is
  * NULL counts as false. */
 struct tracker_events {
@@ -126,6 +140,10 @@ struct tracker_events {
 	bool (*is_dismissed)(void *arg, enum problem_kind kind, int64_t time_ms);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
+	/* Asks the members @question, and returns true. It never calls question->done itself. */
+	bool (*ask_for_blocks)(void *arg, struct block_question *question);
+	/* Reports that a partial copy (store/holes.h) is new, has other holes, or is gone. */
+	void (*holes_changed)(void *arg);
 	void *arg;
 };
 
@@ -339,6 +357,10 @@ void tracker_recover(struct tracker *tracker, const struct cid *cid);
 /* Restarts the running fetch of @cid, if there is one. Kubo continues to wait for a block that it
  * has imported meanwhile. */
 void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid);
+
+/* Retries all partial copies (store/holes.h) within a second, because Kubo or a member has one of
+ * their holes now. Any thread may call it. */
+void tracker_retry_holes(struct tracker *tracker);
 
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
  * first use, and keeps it valid until @done is called. */

@@ -48,6 +48,7 @@ struct tracker {
 	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
 	 * lack blocks. scrub.c sets it, and any thread may read it. */
 	atomic_bool doubts_disk;
+	atomic_bool retries_holes; /* see tracker_retry_holes */
 	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
 	 * @lock protects them. */
 	struct tracker_awaited {
