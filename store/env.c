@@ -12,6 +12,7 @@
 
 #include "store/internal.h"
 #include "store/notes.h"
+#include "store/record_times.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
@@ -127,6 +128,7 @@ static int open_tables(struct store *store, struct err *e)
 		if (r < 0)
 			goto out_explain;
 	}
+	running_time_load(&txn);
 	names_note(store, &txn.info);
 	/* Even a read transaction is committed, to leave the handles of the tables open. */
 	r = write ? txn_commit(store, txn.txn) : lmdb_errno(mdb_txn_commit(txn.txn));
@@ -202,6 +204,7 @@ static int write_at_start(struct store *store, struct err *e)
 	if (r == 0) {
 		unpins_index(store);
 		notes_index(store);
+		record_times_complete(store); /* A failure only prolongs records. */
 	}
 	if (r == 0)
 		r = bulk_settle(store);
@@ -309,6 +312,8 @@ static int forget_running(struct store *store)
 	sync_at_once(store, true);
 	/* The limits remember an earlier kill, even if this run has written nothing. */
 	r = checks_save_limits(&txn);
+	if (r == 0)
+		r = running_time_save(&txn);
 	if (r < 0) {
 		mdb_txn_abort(txn.txn);
 		return r;

@@ -24,6 +24,7 @@
 #include "store/checks.h"
 #include "store/names_later.h"
 #include "store/pinset_check.h"
+#include "store/running_time.h"
 #include "store/store.h"
 #include "util/list.h"
 
@@ -145,6 +146,7 @@ struct store {
 	/* True if META_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
 	struct check_limits check_limits;
+	struct running_time time;
 	/* True once META_RUNNING is on disk. While this field is false, each write transaction
 	 * stores META_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
 	 * is unlocked. So no lock guards the field, and it has to be atomic. */

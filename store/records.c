@@ -7,6 +7,7 @@
 
 #include "store/holes.h"
 #include "store/internal.h"
+#include "store/record_times.h"
 #include "store/status.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
@@ -305,6 +306,8 @@ static int open_record(struct store_txn *txn, const struct pin_row *row, const s
 	put_be64(record.key.bytes + NAME_END, store_info_edit(txn)->next_serial++);
 	tally = (struct tally_row){ .n_records = tally.n_records + 1, .open = record.key };
 	r = record_put(txn, &record);
+	if (r == 0)
+		r = record_times_note(txn, &record);
 	return r < 0 ? r : tally_put(txn, &pin->cid, &tally);
 }
 
@@ -362,6 +365,8 @@ static int close_record(struct store_txn *txn, struct version_record *record,
 	record->closed_ms = now_ms > record->opened_ms ? now_ms : record->opened_ms + 1;
 	tally.open = (struct record_key){ { 0 } };
 	r = record_put(txn, record);
+	if (r == 0)
+		r = record_times_note(txn, record);
 	return r < 0 ? r : tally_put(txn, &cid, &tally);
 }
 
@@ -480,7 +485,10 @@ static int pass_on_removal(struct store_txn *txn, const struct version_record *e
 	while ((r = records_next(txn, folder, &record.key, &record)) == 0 &&
 	       record_serial(&record) < record_serial(ended))
 		previous = record;
-	return r == 0 && record_inherit_removal(&previous, ended) ? record_put(txn, &previous) : r;
+	if (r < 0 || !record_inherit_removal(&previous, ended))
+		return r;
+	r = record_put(txn, &previous);
+	return r < 0 ? r : record_times_inherit(txn, &previous, ended);
 }
 
 int records_end(struct store_txn *txn, const struct record_key *key)
@@ -495,6 +503,8 @@ int records_end(struct store_txn *txn, const struct record_key *key)
 		return r == -ENOENT ? 0 : r;
 	record_cid(&record, &cid);
 	r = pass_on_removal(txn, &record);
+	if (r == 0)
+		r = record_times_del(txn, key);
 	if (r == 0)
 		r = tally_get(txn, cid.bytes, cid.len, &tally);
 	if (r < 0)

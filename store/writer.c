@@ -218,6 +218,7 @@ static bool idle_work(struct store *store, bool quiet)
 	if (generation_sweep(store) || staged_sweep(store))
 		return true;
 	disk_try(store); /* more important than the names */
+	running_time_step(store);
 	pinset_check_step(store);
 	return quiet && names_step(store);
 }

@@ -81,6 +81,23 @@ int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int6
 	return llabs(ahead[n / 2]) > CLOCKS_TOLERANCE_NS ? ahead[n / 2] : 0;
 }
 
+bool clocks_confirm(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms, int64_t ping_ms,
+		    int64_t tolerance_ms)
+{
+	size_t n_heard = 0, n_agreeing = 0;
+
+	for (size_t i = 0; i < clocks->n; i++) {
+		const struct clocks_peer *entry = &clocks->v[i];
+		const int64_t their_ms = entry->offset_ns / NS_PER_MS + boot_ms - ping_ms;
+
+		if (boot_ms - entry->heard_ms > ping_ms)
+			continue;
+		n_heard++;
+		n_agreeing += llabs(their_ms - wall_ns / NS_PER_MS) <= tolerance_ms;
+	}
+	return n_agreeing > 0 && 2 * n_agreeing >= n_heard;
+}
+
 int64_t clocks_silent_ms(const struct clocks *clocks, int64_t boot_ms)
 {
 	int64_t silent = INT64_MAX;

@@ -17,6 +17,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -69,6 +70,12 @@ int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t bo
  * that member's clock. */
 int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);
+
+/* Returns whether the members with a valid ping confirm our wall clock: at least one of their
+ * clocks, and at least half of them, differ from ours by at most @tolerance_ms. @ping_ms is the
+ * lifetime of a ping. */
+bool clocks_confirm(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms, int64_t ping_ms,
+		    int64_t tolerance_ms);
 
 /* Returns the time since the last ping of any member, or INT64_MAX if no ping has arrived. */
 int64_t clocks_silent_ms(const struct clocks *clocks, int64_t boot_ms);

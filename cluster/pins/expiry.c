@@ -20,6 +20,7 @@
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
 #include "store/pinset.h"
+#include "store/running_time.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -226,6 +227,15 @@ bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s)
 	return true;
 }
 
+/* Unlike expiry_confirms_clock, this needs another member, and does not favour the later clock. */
+static void confirm_date(struct cluster *cluster)
+{
+	update_clocks(cluster);
+	if (clocks_confirm(&cluster->expiry->clocks, clock_now_ns(), clock_boot_ms(),
+			   ping_lifetime_ms(cluster), RUNNING_TIME_TOLERANCE_MS))
+		running_time_confirm_date(cluster->opt.store);
+}
+
 uint64_t expiry_clock_run(struct cluster *cluster)
 {
 	const int64_t offset_ms = clock_now_ns() / NS_PER_MS - clock_boot_ms();
@@ -393,6 +403,7 @@ void expiry_tick(struct cluster *cluster)
 	struct candidates_view *view;
 	struct store_txn *txn;
 
+	confirm_date(cluster);
 	if (cluster->opt.offline || cluster->opt.config->follower_mode)
 		return;
 	atomic_store(&cluster->expiry->now_s, cluster_time_s(cluster));

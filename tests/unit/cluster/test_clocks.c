@@ -159,3 +159,24 @@ TEST_WITH(versions_are_dated_by_the_later_of_two_clocks_and_by_the_median_of_mor
 	hear(3, 5 * HOUR);
 	assert_int_equal(0, correction(0));
 }
+
+static bool is_confirmed(int64_t own)
+{
+	return clocks_confirm(&clocks, NOW + boot_ms * NS_PER_MS + own * NS_PER_S, boot_ms, 30000,
+			      300000);
+}
+
+TEST_WITH(a_date_is_confirmed_by_half_of_the_valid_pings_and_at_least_one, setup, teardown)
+{
+	assert_false(is_confirmed(0));
+	hear(1, 0);
+	assert_true(is_confirmed(0));
+	assert_false(is_confirmed(HOUR));
+	assert_false(is_confirmed(-HOUR));
+	hear(2, HOUR);
+	assert_true(is_confirmed(0));
+	hear(3, 0);
+	assert_false(is_confirmed(HOUR));
+	boot_ms += 30001;
+	assert_false(is_confirmed(0));
+}
