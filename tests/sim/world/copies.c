@@ -8,9 +8,11 @@
 #include "cluster/tracker/pin_state.h"
 #include "daemon/daemon_internal.h"
 #include "store/checks.h"
+#include "store/holes.h"
 #include "store/notes.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
+#include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
@@ -23,6 +25,7 @@
 struct copy {
 	struct cid root;
 	bool counts;
+	bool is_partial, is_usable;
 };
 
 /* What the judge has seen of a peer at its last look. */
@@ -81,8 +84,11 @@ WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, 
 	struct pin decoded;
 	struct cid root;
 
-	if (row->status == STATUS_PINNED && pinset_row(txn, serial, &pin) == 0) {
-		need(cid_from_bytes(pin.cid, pin.cid_len, &root, NULL) == 0);
+	if (pinset_row(txn, serial, &pin) < 0)
+		return original_move(txn, serial, from, row);
+	need(cid_from_bytes(pin.cid, pin.cid_len, &root, NULL) == 0);
+	losses_note_version(&root);
+	if (row->status == STATUS_PINNED) {
 		pin_init(&decoded);
 		need(pinset_decode(&pin, &decoded, NULL) == 0);
 		if (decoded.max_depth != PIN_DEPTH_DIRECT)
@@ -147,9 +153,14 @@ static int inspect(struct daemon *daemon, void *arg)
 	follow_scrub(view, cluster_tracker(daemon->cluster));
 	need(store_read(daemon->store, &txn) == 0);
 	list_copies(txn, &view->copies);
-	each_item (struct copy, copy, &view->copies)
+	each_item (struct copy, copy, &view->copies) {
+		struct partial_copy partial;
+
+		copy->is_partial = holes_get_copy(txn, &copy->root, &partial) == 0;
+		copy->is_usable = partial.is_usable;
 		if (copy->counts)
 			blocks_visit_tree(&copy->root, check_block, &copy->root);
+	}
 	store_read_end(txn);
 	return 0;
 }
@@ -222,18 +233,6 @@ struct search {
 	unsigned n_found;
 };
 
-static void find_healable(void *arg, const struct cid *cid, const struct buf *bytes)
-{
-	struct search *search = arg;
-
-	if (node_copy(search->node, cid)->state == BLOCK_INTACT)
-		return;
-	each_machine (other)
-		if (is_member(other) && node_copy(node_of(other), cid)->state == BLOCK_INTACT &&
-		    search->n_found++ == 0)
-			cid_copy(&search->block, cid);
-}
-
 int copies_check_healed(struct machine *machine, struct err *e)
 {
 	const struct buf *copies = look_at(machine);
@@ -242,9 +241,9 @@ int copies_check_healed(struct machine *machine, struct err *e)
 	if (node_last_spoiled(search.node) != 0)
 		return err_set(e, -EAGAIN, "the scrub of %s has not ended", machine->name);
 	each_item (const struct copy, copy, copies) {
-		if (!copy->counts && node_find_pin(search.node, &copy->root))
-			blocks_visit_tree(&copy->root, find_healable, &search);
-		if (search.n_found > 0)
+		if (!copy->counts &&
+		    (copy->is_partial || node_find_pin(search.node, &copy->root)) &&
+		    losses_find_healable(machine, &copy->root, &search.block))
 			return err_set(e, -EAGAIN, "%s has not healed the block %s of %s",
 				       machine->name, copies_block_text(&search.block).s,
 				       copies_block_text(&copy->root).s);
@@ -296,6 +295,44 @@ bool copies_include(struct machine *machine, const struct cid *root)
 		if (copy->counts && cid_equal(&copy->root, root))
 			return true;
 	return false;
+}
+
+bool copies_is_usable(struct machine *machine, const struct cid *root)
+{
+	const struct buf *copies = look_at(machine);
+
+	each_item (const struct copy, copy, copies)
+		if (copy->is_usable && cid_equal(&copy->root, root))
+			return true;
+	return false;
+}
+
+struct frame_query {
+	const struct cid *pinned;
+	struct cid root;
+};
+
+static int find_framed(struct daemon *daemon, void *arg)
+{
+	struct frame_query *query = arg;
+	struct partial_copy copy = { .n_holes = 0 };
+	struct store_txn *txn;
+
+	need(store_read(daemon->store, &txn) == 0);
+	while (holes_next_copy(txn, &copy.cid, &copy) == 0)
+		if (cid_equal(&copy.frame, query->pinned))
+			cid_copy(&query->root, &copy.cid);
+	store_read_end(txn);
+	return 0;
+}
+
+struct cid copies_root_of(struct machine *machine, const struct cid *pinned)
+{
+	struct frame_query query = { pinned, *pinned };
+
+	if (cid_codec(pinned) == CODEC_DAG_CBOR)
+		peer_call(machine, find_framed, &query);
+	return query.root;
 }
 
 static bool counts_elsewhere(const struct machine *machine, const struct cid *root)

@@ -1,43 +1,68 @@
 #include "tests/sim/world/files.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cluster/context/options.h"
-#include "cluster/import/import.h"
-#include "cluster/pins/change.h"
-#include "cluster/safety/dismissals.h"
 #include "content/client.h"
-#include "daemon/daemon_internal.h"
-#include "folders/folders.h"
-#include "store/export.h"
-#include "store/history.h"
-#include "store/past.h"
+#include "content/client_call.h"
+#include "content/internal.h"
+#include "content/sync.h"
+#include "tests/sim/world/files_internal.h"
 #include "tests/sim/world/items.h"
-#include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/scheduler.h"
-#include "types/problem_text.h"
-#include "types/time_name.h"
+#include "util/clock.h"
 
 #define LARGE_BYTES 300000
+#define LINE_DISTANCE 10000 /* in a large file, so that each of its blocks is unique */
+#define NUMBER_TEXT " is the number of this write"
 #define VERSIONS_MAX 1000
 
-static struct err last_error;
+/* ---- the bytes of writes ---- */
 
-const char *files_error(void)
+struct patch {
+	int write, base;
+};
+
+static struct buf patches, large_writes;
+
+void files_make_large(int write)
 {
-	return last_error.msg;
+	item_add(&large_writes, &write);
+}
+
+static void append_line(int write, struct buf *bytes)
+{
+	need(buf_printf(bytes, "%06d" NUMBER_TEXT ", at %zu\n", write, bytes->len) == 0);
+}
+
+int files_number_in(const uint8_t *data, size_t n)
+{
+	if (n == 0 || !memmem(data, n, NUMBER_TEXT, strlen(NUMBER_TEXT)))
+		return 0;
+	return (int)strtol((const char *)data, NULL, 10);
 }
 
 static void make_bytes(int write, struct buf *ret)
 {
-	do
-		need(buf_printf(ret, "%d is the number of this write, at %zu\n", write, ret->len) ==
-		     0);
-	while (write % FILES_LARGE_EVERY == 0 && ret->len < LARGE_BYTES);
+	static const char padding[LINE_DISTANCE];
+	int body = write;
+	bool is_large;
+
+	for (size_t i = item_count(struct patch, &patches); i-- > 0;)
+		if (item_at(struct patch, &patches, i)->write == body)
+			body = item_at(struct patch, &patches, i)->base;
+	is_large = body % FILES_LARGE_EVERY == 0;
+	each_item (const int, large, &large_writes)
+		is_large |= *large == body;
+	append_line(write, ret);
+	while (is_large && ret->len < LARGE_BYTES) {
+		need(buf_append(ret, padding, sizeof(padding)) == 0);
+		append_line(body, ret);
+	}
 }
 
 /* ---- calls in the peer ---- */
@@ -46,32 +71,20 @@ static void make_bytes(int write, struct buf *ret)
 struct action {
 	int (*work)(struct client *client, const struct action *action);
 	const char *path, *new_path;
-	const struct buf *bytes;
+	const struct buf *bytes, *unreadable;
 	int seen;
+	int64_t bound;
 	struct buf *ret;
 };
 
 static int run_action(struct daemon *daemon, void *arg)
 {
 	const struct action *action = arg;
-	struct client client = { .content = folders_content(daemon->folders) };
+	struct client client = { .content = files_content_of(daemon) };
 	const int r = action->work(&client, action);
 
-	last_error = client.error;
+	files_last_error = client.error;
 	client_deinit(&client);
-	return r;
-}
-
-static int call(struct machine *machine, int (*work)(struct daemon *daemon, void *arg), void *arg)
-{
-	int r;
-
-	last_error = (struct err){ 0 };
-	r = peer_call(machine, work, arg);
-	if (r == -EILSEQ)
-		wrong("%s reads bytes that nobody wrote: %s", machine->name, last_error.msg);
-	if (r < 0 && last_error.code != r)
-		err_set(&last_error, r, "%s", strerror(-r));
 	return r;
 }
 
@@ -94,8 +107,7 @@ static int read_entry(struct client *client, const struct client_entry *file)
 	struct buf bytes = BUF_INIT(0), expected = BUF_INIT(0);
 	int write, r = read_all(client, file, &bytes);
 
-	need(buf_terminate(&bytes) == 0);
-	write = (int)strtol((const char *)bytes.data, NULL, 10);
+	write = files_number_in(bytes.data, bytes.len);
 	make_bytes(write, &expected);
 	if (r >= 0 &&
 	    (bytes.len != expected.len || memcmp(bytes.data, expected.data, bytes.len) != 0))
@@ -115,7 +127,7 @@ static int read_file(struct client *client, const struct action *action)
 
 int files_read(struct machine *machine, const char *path)
 {
-	return call(machine, run_action, &(struct action){ .work = read_file, .path = path });
+	return files_call(machine, run_action, &(struct action){ .work = read_file, .path = path });
 }
 
 static int read_bytes(struct client *client, const struct action *action)
@@ -128,8 +140,8 @@ static int read_bytes(struct client *client, const struct action *action)
 
 int files_read_bytes(struct machine *machine, const char *path, struct buf *ret)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = read_bytes, .path = path, .ret = ret });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = read_bytes, .path = path, .ret = ret });
 }
 
 static int compare_names(const void *a, const void *b)
@@ -144,41 +156,76 @@ static void sort_by_name(struct buf *items, size_t item_size)
 		qsort(items->data, items->len / item_size, item_size, compare_names);
 }
 
+static bool is_skipped(const struct action *action, const char *path)
+{
+	if (action->unreadable)
+		each_item (const struct shown, entry, action->unreadable)
+			if (strcmp(entry->path, path) == 0)
+				return true;
+	return strcmp(path, FILES_UNJUDGED) == 0;
+}
+
+/* Reads all that can be read below @folder, which has the @path. Returns the last error. */
+static int read_folder(struct client *client, const struct action *action,
+		       const struct client_entry *folder, const char *path)
+{
+	const size_t savepoint = client_savepoint(client);
+	struct buf names = BUF_INIT(0);
+	int result = client_list(client, folder, &names);
+
+	buf_each_text (name, &names) {
+		struct shown shown = { .write = ENTRY_FOLDER };
+		struct client_entry entry;
+		int r;
+
+		need(snprintf(shown.path, sizeof(shown.path), "%s%s%s", path, *path ? "/" : "",
+			      name) < NAME_BYTES);
+		if (is_skipped(action, shown.path))
+			continue;
+		r = client_lookup(client, folder, name, CLIENT_EXACT, &entry);
+		if (r == -ENOENT) /* The entry was removed after the listing. */
+			continue;
+		if (r == 0 && S_ISDIR(entry.mode))
+			r = read_folder(client, action, &entry, shown.path);
+		else if (r == 0)
+			r = shown.write = read_entry(client, &entry);
+		client_release(client, savepoint);
+		if (r == -EILSEQ)
+			wrong("%s reads bytes that nobody wrote: %s", fiber_machine()->name,
+			      shown.path);
+		if (r >= 0)
+			item_add(action->ret, &shown);
+		else
+			result = r;
+	}
+	buf_deinit(&names);
+	return result;
+}
+
 static int read_tree(struct client *client, const struct action *action)
 {
-	struct client_walk walk = { .wait = CLIENT_EXACT };
 	struct client_entry folder;
 	int r = client_find(client, NULL, action->path, CLIENT_EXACT, &folder);
 
 	if (r == 0)
-		r = client_walk_enter(client, &walk, &folder);
-	while (r >= 0 && (r = client_walk_next(client, &walk)) > 0) {
-		const bool is_folder = S_ISDIR(walk.entry.mode);
-		struct shown entry = { .write = ENTRY_FOLDER };
-
-		if (r != CLIENT_ENTRY ||
-		    (!*action->path && strcmp((const char *)walk.path.data, FILES_UNJUDGED) == 0))
-			continue;
-		snprintf(entry.path, sizeof(entry.path), "%s%s%s", action->path,
-			 *action->path ? "/" : "", (const char *)walk.path.data);
-		r = is_folder ? client_walk_enter(client, &walk, &walk.entry)
-			      : read_entry(client, &walk.entry);
-		if (!is_folder)
-			entry.write = r;
-		if (r >= 0)
-			item_add(action->ret, &entry);
-		else if (r == -EILSEQ)
-			err_set(&client->error, r, "%s", entry.path);
-	}
-	client_walk_end(client, &walk);
+		r = read_folder(client, action, &folder, action->path);
 	sort_by_name(action->ret, sizeof(struct shown));
 	return r;
 }
 
+int files_read_around(struct machine *machine, const struct buf *unreadable, struct buf *ret)
+{
+	need(buf_append(ret, unreadable->data, unreadable->len) == 0);
+	return files_call(
+	    machine, run_action,
+	    &(struct action){
+		.work = read_tree, .path = "", .unreadable = unreadable, .ret = ret });
+}
+
 int files_read_tree(struct machine *machine, const char *path, struct buf *ret)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = read_tree, .path = path, .ret = ret });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = read_tree, .path = path, .ret = ret });
 }
 
 /* A version that cannot be read, or that expires meanwhile, adds what could be read of it. */
@@ -192,8 +239,8 @@ static int read_versions(struct client *client, const struct action *action)
 	each_item (struct client_version, version, &versions) {
 		const struct action reading = { .path = version->path, .ret = action->ret };
 
-		if (action->ret && r >= 0 && read_tree(client, &reading) == -EILSEQ)
-			r = -EILSEQ;
+		if (action->ret && r >= 0)
+			read_tree(client, &reading);
 	}
 	buf_deinit(&versions);
 	return r == -ENOENT ? 0 : r;
@@ -201,8 +248,8 @@ static int read_versions(struct client *client, const struct action *action)
 
 int files_read_versions(struct machine *machine, const char *name, struct buf *ret)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = read_versions, .path = name, .ret = ret });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = read_versions, .path = name, .ret = ret });
 }
 
 static int list_names(struct client *client, const struct action *action)
@@ -215,8 +262,8 @@ static int list_names(struct client *client, const struct action *action)
 
 int files_list_folder(struct machine *machine, const char *path, struct buf *ret)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = list_names, .path = path, .ret = ret });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = list_names, .path = path, .ret = ret });
 }
 
 int files_list_names(struct machine *machine, struct buf *ret)
@@ -247,7 +294,7 @@ static int list_tops(struct client *client, const struct action *action)
 
 int files_list_tops(struct machine *machine, struct buf *ret)
 {
-	return call(machine, run_action, &(struct action){ .work = list_tops, .ret = ret });
+	return files_call(machine, run_action, &(struct action){ .work = list_tops, .ret = ret });
 }
 
 static int list_times(struct client *client, const struct action *action)
@@ -260,7 +307,7 @@ static int list_times(struct client *client, const struct action *action)
 
 int files_list_times(struct machine *machine, struct buf *ret)
 {
-	return call(machine, run_action, &(struct action){ .work = list_times, .ret = ret });
+	return files_call(machine, run_action, &(struct action){ .work = list_times, .ret = ret });
 }
 
 static int list_past(struct client *client, const struct action *action)
@@ -287,40 +334,8 @@ static int list_past(struct client *client, const struct action *action)
 
 int files_list_past(struct machine *machine, const char *time, struct buf *ret)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = list_past, .path = time, .ret = ret });
-}
-
-struct named_cid {
-	const struct cid *cid;
-	const char *name;
-};
-
-static int is_pinned(struct daemon *daemon, void *arg)
-{
-	const struct named_cid *wanted = arg;
-	struct history history = { .n = 0 };
-	struct store_txn *txn;
-	bool is_found = false;
-	struct cid cid;
-
-	need(store_read(daemon->store, &txn) == 0);
-	need(history_read_name(txn, wanted->name, strlen(wanted->name), &history) == 0);
-	store_read_end(txn);
-	for (size_t i = 0; i < history.n; i++) {
-		const struct history_entry *entry = &history.entries[i];
-
-		history_cid(&history, entry, &cid);
-		is_found |= entry->state == HISTORY_PRESENT && entry->made &&
-			    entry->copy == HISTORY_COMPLETE && cid_equal(&cid, wanted->cid);
-	}
-	history_deinit(&history);
-	return is_found;
-}
-
-bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name)
-{
-	return call(machine, is_pinned, &(struct named_cid){ cid, name }) == 1;
+	return files_call(machine, run_action,
+			  &(struct action){ .work = list_past, .path = time, .ret = ret });
 }
 
 /* ---- changing ---- */
@@ -359,8 +374,8 @@ static int write_file(struct client *client, const struct action *action)
 
 int files_write_bytes(struct machine *machine, const char *path, const struct buf *bytes)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = write_file, .path = path, .bytes = bytes });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = write_file, .path = path, .bytes = bytes });
 }
 
 int files_write(struct machine *machine, const char *path, int write, int seen)
@@ -369,10 +384,54 @@ int files_write(struct machine *machine, const char *path, int write, int seen)
 	int r;
 
 	make_bytes(write, &bytes);
-	r = call(
+	r = files_call(
 	    machine, run_action,
 	    &(struct action){ .work = write_file, .path = path, .bytes = &bytes, .seen = seen });
 	buf_deinit(&bytes);
+	return r;
+}
+
+static int open_to_write(struct content_task *task, void *ret)
+{
+	return content_open_file(task, O_WRONLY, ret);
+}
+
+static int patch_file(struct client *client, const struct action *action)
+{
+	struct content_opened opened = { .open = NULL };
+	struct client_call opening = { .task.changes = true,
+				       .work = open_to_write,
+				       .arg = &opened };
+	struct client_entry file;
+	int r = client_find(client, NULL, action->path, CLIENT_EXACT, &file);
+
+	if (r < 0)
+		return r;
+	opening.task.node = file.node;
+	r = client_run(client, &opening);
+	if (r < 0)
+		return r;
+	r = check_unchanged(client, action);
+	if (r == 0)
+		r = client_upload_append(client, &(struct client_upload){ .open = opened.open },
+					 action->bytes->data, action->bytes->len);
+	client_close(client, opened.open);
+	buf_deinit(&opened.preload);
+	return r;
+}
+
+int files_patch(struct machine *machine, const char *path, int write, int seen)
+{
+	const struct patch patch = { write, seen };
+	struct buf line = BUF_INIT(0);
+	int r;
+
+	item_add(&patches, &patch);
+	append_line(write, &line);
+	r = files_call(
+	    machine, run_action,
+	    &(struct action){ .work = patch_file, .path = path, .bytes = &line, .seen = seen });
+	buf_deinit(&line);
 	return r;
 }
 
@@ -387,7 +446,8 @@ static int remove_entry(struct client *client, const struct action *action)
 
 int files_remove(struct machine *machine, const char *path)
 {
-	return call(machine, run_action, &(struct action){ .work = remove_entry, .path = path });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = remove_entry, .path = path });
 }
 
 static int move_entry(struct client *client, const struct action *action)
@@ -403,8 +463,8 @@ static int move_entry(struct client *client, const struct action *action)
 
 int files_move(struct machine *machine, const char *from, const char *to)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = move_entry, .path = from, .new_path = to });
+	return files_call(machine, run_action,
+			  &(struct action){ .work = move_entry, .path = from, .new_path = to });
 }
 
 static int sync_changes(struct client *client, const struct action *action)
@@ -414,158 +474,27 @@ static int sync_changes(struct client *client, const struct action *action)
 
 int files_sync(struct machine *machine)
 {
-	return call(machine, run_action, &(struct action){ .work = sync_changes });
+	return files_call(machine, run_action, &(struct action){ .work = sync_changes });
 }
 
-/* ---- state/ and health/ ---- */
-
-static int export_pins(struct daemon *daemon, void *arg)
+static int await_holder(struct content_task *task, void *arg)
 {
-	struct buf *dump = arg;
-	struct export *export;
-	struct store_txn *txn;
-	char piece[4096];
-	ssize_t n;
+	struct change *change = change_find(&task->content->overlay, task->name);
 
-	need(store_read(daemon->store, &txn) == 0 && export_new(txn, &export) == 0);
-	while ((n = export_read(export, dump->len, piece, sizeof(piece))) > 0)
-		need(buf_append(dump, piece, (size_t)n) == 0);
-	export_free(export);
-	store_read_end(txn);
-	return (int)n;
+	return change ? sync_await_name(task, change) : 0;
 }
 
-int files_export(struct machine *machine, struct buf *ret)
+static int sync_folder(struct client *client, const struct action *action)
 {
-	buf_reset(ret);
-	return call(machine, export_pins, ret);
+	struct client_call wait = { .task.name = action->path,
+				    .work = await_holder,
+				    .until_ms = clock_mono_ms() + action->bound / MILLISECOND };
+
+	return client_run(client, &wait);
 }
 
-static int run_request(struct daemon *daemon, void *arg)
+int files_sync_folder(struct machine *machine, const char *name, int64_t bound)
 {
-	struct cluster_request *rq = arg;
-	const int r = peer_request(daemon, rq);
-
-	last_error = rq->error;
-	cluster_request_free(rq);
-	return r;
-}
-
-static int import_pins(struct daemon *daemon, void *arg)
-{
-	const struct buf *dump = *(const struct buf **)arg;
-	struct import *import;
-	int r = cluster_import_begin(daemon->cluster, false, &import);
-
-	if (r < 0)
-		return r;
-	r = import_feed(import, dump->data, dump->len, &last_error);
-	if (r == 0)
-		r = import_finish(import, &last_error);
-	if (r == 0)
-		return run_request(daemon, cluster_import_new(import, false));
-	import_free(import);
-	return r;
-}
-
-int files_import(struct machine *machine, const struct buf *dump)
-{
-	return call(machine, import_pins, &dump);
-}
-
-/* A client of content/ cannot read a dump, so this takes the text that the mount would show. */
-static int export_past(struct daemon *daemon, void *arg)
-{
-	const struct action *action = arg;
-	struct spool dump = { .folder = store_folder(daemon->store) };
-	struct store_txn *txn;
-	int64_t time_ms;
-	int r;
-
-	need(time_name_parse(action->path, strlen(action->path), &time_ms) == 0);
-	need(store_read(daemon->store, &txn) == 0);
-	r = past_dump(txn, time_ms, NULL, &dump);
-	store_read_end(txn);
-	need(buf_append(action->ret, dump.data, dump.len) == 0);
-	spool_deinit(&dump);
-	return r;
-}
-
-int files_export_past(struct machine *machine, const char *time, struct buf *ret)
-{
-	buf_reset(ret);
-	return call(machine, export_past, &(struct action){ .path = time, .ret = ret });
-}
-
-int files_request(struct machine *machine, struct cluster_request *rq)
-{
-	return call(machine, run_request, rq);
-}
-
-static int unpin_all(struct daemon *daemon, void *arg)
-{
-	struct cluster_request *rq;
-	struct pinset_iter iter;
-	struct store_txn *txn;
-	struct pin_row row;
-
-	need(store_read(daemon->store, &txn) == 0 && pinset_iter_serials(txn, 0, &iter) == 0);
-	need((rq = cluster_change_new(store_info(txn)->pins)));
-	for (struct cluster_item *item = rq->items; pinset_next(&iter, &row) == 0; item++) {
-		need(cid_from_bytes(row.cid, row.cid_len, &item->pin.cid, NULL) == 0);
-		item->unpin = true;
-	}
-	pinset_iter_end(&iter);
-	store_read_end(txn);
-	return run_request(daemon, rq);
-}
-
-int files_unpin_all(struct machine *machine)
-{
-	return call(machine, unpin_all, NULL);
-}
-
-int files_reset(struct machine *machine)
-{
-	return files_request(machine, cluster_request_new(CLUSTER_CLEAN));
-}
-
-static int check_health(struct daemon *daemon, void *lines)
-{
-	struct problems problems = { .n = 0 };
-	bool is_ready;
-
-	need(fs_health(daemon->fs, &is_ready, &problems) == 0 &&
-	     problems_write_lines(&problems, lines) == 0 && buf_terminate(lines) == 0);
-	problems_deinit(&problems);
-	return is_ready;
-}
-
-int files_check_health(struct machine *machine, struct buf *ret_problems)
-{
-	buf_reset(ret_problems);
-	return call(machine, check_health, ret_problems);
-}
-
-static int dismiss(struct daemon *daemon, void *kind)
-{
-	struct problems problems = { .n = 0 };
-	struct cluster_request *rq;
-	struct err e = { 0 };
-	bool is_ready;
-	int r;
-
-	need(fs_health(daemon->fs, &is_ready, &problems) == 0);
-	rq = dismissals_request(&problems, *(const char **)kind, &e);
-	problems_deinit(&problems);
-	if (!rq)
-		return e.code;
-	r = peer_request(daemon, rq);
-	cluster_request_free(rq);
-	return r;
-}
-
-int files_dismiss(struct machine *machine, const char *kind)
-{
-	return call(machine, dismiss, &kind);
+	return files_call(machine, run_action,
+			  &(struct action){ .work = sync_folder, .path = name, .bound = bound });
 }

@@ -26,10 +26,19 @@
 
 struct cluster_request;
 
+/* Whether an entry can be read. The judge learns the unreadable ones from losses.h. */
+enum entry_access {
+	ENTRY_READABLE,
+	ENTRY_HOLE,        /* A block of the entry itself is gone. */
+	ENTRY_BEHIND_HOLE, /* The block of a folder above it is gone. */
+	ENTRY_BEHIND_ROT,  /* That block was destroyed after all holders of the entry had it. */
+};
+
 /* A file or folder that a machine shows. */
 struct shown {
 	char path[NAME_BYTES];
 	int write; /* or ENTRY_FOLDER */
+	enum entry_access access;
 };
 
 /* A name directly in files/. */
@@ -41,6 +50,12 @@ struct top {
 
 const char *files_error(void);
 
+/* Gives the future @write several blocks. */
+void files_make_large(int write);
+
+/* Returns the write whose bytes begin with the @n bytes at @data, or 0. */
+int files_number_in(const uint8_t *data, size_t n);
+
 /* Returns the write that the file has. Each function that reads a file ends the run if the content
  * matches no write. */
 int files_read(struct machine *machine, const char *path);
@@ -48,6 +63,9 @@ int files_read(struct machine *machine, const char *path);
 /* Appends a struct shown to @ret for everything below the folder @path, or below files/ for "". The
  * order depends only on the names. */
 int files_read_tree(struct machine *machine, const char *path, struct buf *ret);
+
+/* Does the same for files/, but takes the entries of @unreadable (struct shown) without reading. */
+int files_read_around(struct machine *machine, const struct buf *unreadable, struct buf *ret);
 
 /* Does the same for all earlier versions of the top-level @name. Returns their number. @ret may be
  * NULL, and the content is not read then. */
@@ -58,6 +76,9 @@ int files_list_names(struct machine *machine, struct buf *ret);
 
 /* Appends a struct top to @ret for each name in files/, in the order of the names. */
 int files_list_tops(struct machine *machine, struct buf *ret);
+
+/* Appends a struct top to @ret for each present version in the pinset, also for a hidden one. */
+int files_list_heads(struct machine *machine, struct buf *ret);
 
 /* Appends the names in files/~versions to @ret, each with a zero. */
 int files_list_times(struct machine *machine, struct buf *ret);
@@ -76,7 +97,10 @@ bool files_is_pinned(struct machine *machine, const struct cid *cid, const char 
  * just returned for it. If the file changes while the write waits, the write fails with -ESTALE. */
 int files_write(struct machine *machine, const char *path, int write, int seen);
 
-/* Does the same with any @bytes, for a @path below FILES_UNJUDGED. */
+/* Overwrites only the beginning of a file that has the write @seen. */
+int files_patch(struct machine *machine, const char *path, int write, int seen);
+
+/* Like files_write, but with any @bytes, for a @path below FILES_UNJUDGED. */
 int files_write_bytes(struct machine *machine, const char *path, const struct buf *bytes);
 
 /* Replaces the contents of @ret by the bytes of such a file. */
@@ -93,6 +117,12 @@ int files_move(struct machine *machine, const char *from, const char *to);
 
 /* Waits until all changes are on the disk of the machine, as fsync(2) does. */
 int files_sync(struct machine *machine);
+
+/* Waits as `sync files/@name` does. Returns -EINTR after the duration @bound. */
+int files_sync_folder(struct machine *machine, const char *name, int64_t bound);
+
+/* Replaces the contents of @ret by status/damaged, with a zero. */
+int files_list_damaged(struct machine *machine, struct buf *ret);
 
 /* Replaces the contents of @ret by state/export. */
 int files_export(struct machine *machine, struct buf *ret);

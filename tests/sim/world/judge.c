@@ -5,12 +5,14 @@
 
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/places.h"
+#include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/scheduler.h"
 
 #define PROMISE_AFTER (HOUR + MINUTE)
 #define PROMISE_LASTS (7 * DAY - HOUR)
+#define BY_DAMAGE (1u << MACHINES_MAX)
 
 struct write {
 	const struct machine *author;
@@ -26,6 +28,11 @@ struct write {
 	/* The time_passed at which its folder was removed by a user who may not have been able to
 	 * fetch it, or 0. It may then survive only in an earlier version. */
 	int64_t folder_removed;
+
+	/* A bit for each machine whose death has endangered it, and BY_DAMAGE for other causes. */
+	unsigned endangered;
+	bool is_readable; /* It is present, and not only in or behind a hole. */
+	bool is_awaited;  /* It was acknowledged, and an agreement has excused its absence. */
 
 	/* Rule 2. */
 	int64_t hidden[MACHINES_MAX];         /* when the user of a machine got rid of it, or 0 */
@@ -69,6 +76,16 @@ static struct write *write_of(int number)
 static int number_of(const struct write *write)
 {
 	return (int)(write - item_at(struct write, &writes, 0)) + 1;
+}
+
+int judge_count_writes(void)
+{
+	return (int)item_count(struct write, &writes);
+}
+
+const struct machine *judge_author_of(int write)
+{
+	return write_of(write)->author;
 }
 
 static bool was_offline_at(const struct machine *machine, int64_t time)
@@ -141,6 +158,14 @@ void judge_attempt_removal(const struct machine *machine, const char *path, int 
 	places_add_removal(machine, path);
 }
 
+void judge_attempt_discard(const struct machine *machine, const char *path)
+{
+	each_item (struct write, write, &writes)
+		if (places_had_below(number_of(write), path) && may_know(machine, write))
+			write->is_removed = write->was_dropped = true;
+	places_add_removal(machine, path);
+}
+
 /* Two merges can make the same conflict copy, so the removal of a copy promises nothing. */
 void judge_done_removal(const struct machine *machine, const char *path, int write)
 {
@@ -174,12 +199,14 @@ void judge_attempt_folder_removal(const struct machine *machine, const char *nam
 		if (was_there && has_trouble && may_know(machine, write))
 			write->folder_removed = time_passed();
 	}
+	places_note_departure(name);
 	places_exempt(name);
 	note_folder_change();
 }
 
 void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to)
 {
+	places_note_departure(from);
 	places_add_rename(machine, from, to);
 	note_folder_change();
 }
@@ -244,6 +271,42 @@ void judge_note_restore(const struct machine *source)
 	places_exempt(NULL);
 }
 
+void judge_note_endangered(int number, const struct machine *dead_disk)
+{
+	struct write *write = write_of(number);
+
+	if (!write->endangered && !write->is_gone && !write->was_dropped)
+		tell("  that endangers write %d", number);
+	write->endangered |=
+	    dead_disk && !is_member(dead_disk) ? 1u << dead_disk->index : BY_DAMAGE;
+	if (write->replaced != NO_WRITE)
+		write_of(write->replaced)->may_return = true;
+}
+
+void judge_note_dead_disk(const struct machine *machine)
+{
+	each_item (struct write, write, &writes)
+		write->hidden[machine->index] = 0;
+	places_doubt_moves(machine, 0);
+}
+
+void judge_note_return(const struct machine *machine)
+{
+	each_item (struct write, write, &writes) {
+		write->endangered &= ~(1u << machine->index);
+		if (write->is_awaited && !write->endangered) {
+			write->is_acknowledged = true;
+			write->is_gone = write->is_awaited = false;
+		}
+	}
+	judge_note_restore(machine);
+}
+
+void judge_note_hole(const char *name)
+{
+	places_exempt(name);
+}
+
 /* The user wants the folders as they were, in place of all that the machine has of them now. */
 void judge_note_import(const struct machine *machine)
 {
@@ -289,7 +352,7 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	const struct write *write = write_of(number);
 	const struct place place = place_of(path);
 
-	if (write->may_return || may_doubt())
+	if (write->may_return || write->is_awaited || may_doubt())
 		return;
 	/* Heads are merged in pairs, so a conflict copy can have bytes that a further head has
 	 * replaced. An unmerged version is not the folder itself. */
@@ -324,7 +387,7 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 /* A write that has not been acknowledged can be lost, and then what it has replaced must stay. */
 static bool is_accounted_for(const struct write *write)
 {
-	if (write->is_present || write->is_removed || write->is_gone)
+	if (write->is_readable || write->is_removed || write->is_gone)
 		return true;
 	each_item (const struct write, later, &writes)
 		if (later->replaced == number_of(write) &&
@@ -337,6 +400,10 @@ static void check_survival(struct write *write)
 {
 	if (!write->is_acknowledged || is_accounted_for(write))
 		return;
+	if (write->endangered) {
+		write->is_awaited = !write->is_present;
+		return;
+	}
 	if (write->folder_removed == 0)
 		wrong("write %d, which %s saved as %s, is lost", number_of(write),
 		      write->author->name, write->path);
@@ -377,7 +444,8 @@ static void check_versions(struct machine *reader)
 	struct buf found = BUF_INIT(0);
 
 	each_item (const struct write, write, &writes) {
-		if (write->is_present || time_passed() >= write->promised_until)
+		if (write->is_present || write->endangered ||
+		    time_passed() >= write->promised_until)
 			continue;
 		if (found.len == 0)
 			read_all_versions(reader, &found);
@@ -402,13 +470,33 @@ static void carry_over(struct write *write, const struct buf *tree)
 	if (write->is_present && time_passed() >= write->present_since + PROMISE_AFTER)
 		write->promised_until = time_passed() + PROMISE_LASTS;
 	write->is_gone = !write->is_present;
-	write->is_acknowledged = write->is_present;
+	write->is_acknowledged = write->is_readable || (write->is_present && write->endangered);
+	if (write->is_readable)
+		write->endangered = 0;
 	write->is_removed = false;
 	write->folder_removed = 0;
 	write->folder_remover = NULL;
 	write->may_return = count_in(tree, write) > 1; /* A user can remove one of its two names. */
 	write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));
+}
+
+static void find_writes(const struct buf *tree)
+{
+	each_item (struct write, write, &writes)
+		write->is_present = write->is_readable = false;
+	each_item (const struct shown, entry, tree) {
+		struct write *write;
+
+		if (entry->write == ENTRY_FOLDER)
+			continue;
+		write = write_of(entry->write);
+		write->is_present = true;
+		write->is_awaited = false;
+		write->is_readable |= entry->access == ENTRY_READABLE;
+		if (entry->access == ENTRY_BEHIND_ROT)
+			write->endangered |= BY_DAMAGE;
+	}
 }
 
 void judge_agreement(const struct buf *tree, struct machine *reader)
@@ -424,11 +512,10 @@ void judge_agreement(const struct buf *tree, struct machine *reader)
 		facts[machine->index].was_reset = false;
 	each_item (const struct shown, entry, tree) {
 		each_machine (machine)
-			if (entry->write != ENTRY_FOLDER)
+			if (entry->write != ENTRY_FOLDER && entry->access == ENTRY_READABLE)
 				judge_sight(machine, entry->path, entry->write);
 	}
-	each_item (struct write, write, &writes)
-		write->is_present = count_in(tree, write) > 0;
+	find_writes(tree);
 	each_item (struct write, write, &writes)
 		check_survival(write);
 	places_check(tree, follows);

@@ -15,6 +15,11 @@
 
 #define NO_WRITE 0
 
+/* Returns the number of the last write. */
+int judge_count_writes(void);
+
+const struct machine *judge_author_of(int write);
+
 /* ---- what users do ---- */
 
 /* The user is about to write @path, which has the write @replaced or NO_WRITE. Returns the number
@@ -25,6 +30,9 @@ void judge_done_write(int write);
 /* The user removes the file @path, in which they have just seen @write. */
 void judge_attempt_removal(const struct machine *machine, const char *path, int write);
 void judge_done_removal(const struct machine *machine, const char *path, int write);
+
+/* The user removes or replaces the file or folder @path, and cannot read it. */
+void judge_attempt_discard(const struct machine *machine, const char *path);
 
 /* The user moves the file that has @write from the path @from to the path @to. */
 void judge_attempt_move(const struct machine *machine, int write, const char *to);
@@ -59,6 +67,18 @@ void judge_note_backup(const struct machine *machine);
 
 /* The backup of @source is restored or cloned. */
 void judge_note_restore(const struct machine *source);
+
+/* A destruction has endangered @write (losses.h). @dead_disk is as for losses_end. */
+void judge_note_endangered(int write, const struct machine *dead_disk);
+
+/* The machine has lost its data folder, so the changes that only it had are undone. */
+void judge_note_dead_disk(const struct machine *machine);
+
+/* A machine that was taken for dead is back with its disk, so its death excuses nothing. */
+void judge_note_return(const struct machine *machine);
+
+/* A version of the folder @name lacks a block that is gone. */
+void judge_note_hole(const char *name);
 
 /* A dump may have been imported on the machine, which sets all folders back. */
 void judge_note_import(const struct machine *machine);

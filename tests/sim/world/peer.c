@@ -69,6 +69,11 @@ bool peer_is_on_demand(const struct machine *machine)
 	return peers[machine->index].is_on_demand;
 }
 
+const char *peer_id_of(const struct machine *machine)
+{
+	return peers[machine->index].id;
+}
+
 struct daemon *peer_of(const struct machine *machine)
 {
 	return peers[machine->index].daemon;

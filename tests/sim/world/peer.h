@@ -25,6 +25,9 @@ void peer_create(struct machine *machine, bool is_on_demand);
 
 bool peer_is_on_demand(const struct machine *machine);
 
+/* Returns the peer ID as a text. */
+const char *peer_id_of(const struct machine *machine);
+
 /* Starts the peer, with the address of @bootstrap unless that is NULL. Returns when the peer is
  * ready, or with false if the start has failed because the disk is full. */
 bool peer_start(struct machine *machine, const struct machine *bootstrap);

@@ -30,7 +30,7 @@ struct rename {
 static struct buf namings, renames, exempt_names;
 static bool are_all_exempt;
 
-static struct buf agreed_names, used_names;
+static struct buf agreed_names, used_names, namesakes;
 static struct buf earlier_renames; /* struct rename, of earlier periods */
 
 struct place place_of(const char *path)
@@ -42,13 +42,12 @@ struct place place_of(const char *path)
 	snprintf(place.top, sizeof(place.top), "%.*s", (int)top_length, path);
 	snprintf(place.rest, sizeof(place.rest), "%s", path + top_length);
 	place.is_unmerged = strchr(place.top, '~') != NULL;
-	suffix = strstr(place.rest, ".conflict-");
-	if (suffix) {
-		const char *extension = strrchr(suffix + 1, '.');
+	place.top[strcspn(place.top, "~")] = '\0';
+	while ((suffix = strstr(place.rest, ".conflict-"))) {
+		const char *end = suffix + 1 + strcspn(suffix + 1, "./");
 
 		place.is_copy = true;
-		extension = extension ? extension : "";
-		memmove(suffix, extension, strlen(extension) + 1);
+		memmove(suffix, end, strlen(end) + 1);
 	}
 	return place;
 }
@@ -161,6 +160,26 @@ void places_exempt(const char *name)
 		are_all_exempt = true;
 }
 
+void places_note_departure(const char *name)
+{
+	const struct machine *founder = NULL;
+
+	if (names_contain(&agreed_names, name))
+		return;
+	each_item (const struct naming, naming, &namings) {
+		if (strcmp(naming->place.top, name) != 0)
+			continue;
+		if (founder && founder != naming->machine)
+			include(&namesakes, name);
+		founder = naming->machine;
+	}
+}
+
+bool places_may_keep_suffix(const char *suffixed)
+{
+	return names_contain(&namesakes, place_of(suffixed).top);
+}
+
 /* ---- folders through their renames ---- */
 
 /* Appends all names that the folder @name has had in this period to @ret. */
@@ -222,6 +241,17 @@ bool places_had_in_folder(int write, const char *name)
 {
 	each_item (const struct naming, naming, &namings)
 		if (naming->write == write && is_same_folder(naming->place.top, name))
+			return true;
+	return false;
+}
+
+bool places_had_below(int write, const char *path)
+{
+	const struct place place = place_of(path);
+
+	each_item (const struct naming, naming, &namings)
+		if (naming->write == write && is_same_folder(naming->place.top, place.top) &&
+		    strncmp(naming->place.rest, place.rest, strlen(place.rest)) == 0)
 			return true;
 	return false;
 }
@@ -307,7 +337,7 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 			continue;
 		if (entry->write != ENTRY_FOLDER)
 			check_file(entry, follows);
-		else if (!strchr(entry->path, '/'))
+		else if (!strpbrk(entry->path, "/~"))
 			check_folder(entry->path);
 	}
 	buf_reset(&namings);

@@ -8,7 +8,7 @@
 
 /* A path, taken apart. */
 struct place {
-	char top[NAME_BYTES];  /* the name directly in files/ */
+	char top[NAME_BYTES];  /* the name directly in files/, without a suffix */
 	char rest[NAME_BYTES]; /* the path below that, as it was before any conflict */
 	bool is_copy;          /* The file is a conflict copy. */
 	bool is_unmerged;      /* The top name has a suffix such as ~abcd1234. */
@@ -45,6 +45,11 @@ void places_note_join(const struct machine *machine);
 /* Exempts the folder @name from the rule for this period, or all folders if @name is NULL. */
 void places_exempt(const char *name);
 
+/* The user is about to rename or remove the folder @name. If two users have made a folder of that
+ * name in this period, the other one may keep its suffix from now on. */
+void places_note_departure(const char *name);
+bool places_may_keep_suffix(const char *suffixed);
+
 /* Returns whether a user has renamed a folder from @name in this period. */
 bool places_is_old_name(const char *name);
 
@@ -54,6 +59,9 @@ bool places_changed_under_old_name(const struct machine *machine, const char *na
 
 /* Returns whether @write was in the folder @name during this period, under any of its names. */
 bool places_had_in_folder(int write, const char *name);
+
+/* Returns whether @write was at @path or below it during this period. */
+bool places_had_below(int write, const char *path);
 
 /* Returns whether a user other than that of @machine has changed the folder @name in this
  * period. */

@@ -9,6 +9,7 @@
 #include "tests/sim/world/details.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
+#include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/reports.h"
@@ -28,7 +29,11 @@
 
 #define STUCK_TIME (5 * MINUTE) /* A machine is stuck if it cannot finish its work for so long. */
 
+/* After this time, a run skips the week for which pinfs waits for lost content. */
+#define LOSS_PATIENCE (3 * MINUTE)
+
 static struct buf agreed_tree, agreed_tops;
+static struct buf unreadable; /* struct shown: the entries of agreed_tops that no member can read */
 
 /* Why the members do not agree yet, as the end of a sentence. */
 static struct err obstacle;
@@ -49,6 +54,13 @@ static bool have_same_versions(const struct buf *a, const struct buf *b)
 	return true;
 }
 
+static bool has_copy(struct machine *machine, const struct cid *version)
+{
+	if (losses_are_possible() && losses_has_hole(version))
+		return copies_is_usable(machine, version);
+	return node_find_pin(node_of(machine), version) != NULL;
+}
+
 /* Lists the names of @machine. Returns 0 if it has nothing left to do for them, or -EAGAIN. */
 static int list_finished(struct machine *machine, struct buf *ret)
 {
@@ -61,13 +73,16 @@ static int list_finished(struct machine *machine, struct buf *ret)
 		return err_set(&obstacle, -EAGAIN, "%s cannot list files/: %s", machine->name,
 			       files_error());
 	each_item (const struct top, top, ret) {
-		if (strchr(top->name, '~'))
+		if (cid_defined(&top->version) && losses_are_possible() &&
+		    losses_is_gone(&top->version) && !*top->unstored)
+			continue;
+		if (strchr(top->name, '~') && !places_may_keep_suffix(top->name))
 			return err_set(&obstacle, -EAGAIN, "%s still shows %s", machine->name,
 				       top->name);
 		if (*top->unstored || !cid_defined(&top->version))
 			return err_set(&obstacle, -EAGAIN, "%s has not stored %s: %s",
 				       machine->name, top->name, top->unstored);
-		if (!peer_is_on_demand(machine) && !node_find_pin(node_of(machine), &top->version))
+		if (!peer_is_on_demand(machine) && !has_copy(machine, &top->version))
 			return err_set(&obstacle, -EAGAIN, "%s has no copy of %s", machine->name,
 				       top->name);
 	}
@@ -103,7 +118,7 @@ static int compare_tree(struct machine *machine, bool is_first)
 	struct buf *tree = is_first ? &agreed_tree : &other_tree;
 
 	buf_reset(tree);
-	if (files_read_tree(machine, "", tree) < 0)
+	if (files_read_around(machine, &unreadable, tree) < 0)
 		return err_set(&obstacle, -EAGAIN, "%s cannot read files/: %s", machine->name,
 			       files_error());
 	if (tree->len != agreed_tree.len ||
@@ -117,6 +132,10 @@ static int compare_trees(void)
 {
 	bool is_first = true;
 
+	buf_reset(&unreadable);
+	each_item (const struct top, top, &agreed_tops)
+		if (losses_are_possible())
+			losses_list_unreadable(top, &unreadable);
 	each_machine (machine) {
 		if (!is_member(machine))
 			continue;
@@ -150,10 +169,12 @@ static void verify_if_asked(struct machine *machine)
 static void tell_tree(const struct buf *tree)
 {
 	each_item (const struct shown, entry, tree) {
+		const char *remark = entry->access == ENTRY_READABLE ? "" : " (unreadable)";
+
 		if (entry->write != ENTRY_FOLDER)
-			tell("  %s has write %d", entry->path, entry->write);
-		else if (!strchr(entry->path, '/'))
-			tell("  %s/", entry->path);
+			tell("  %s has write %d%s", entry->path, entry->write, remark);
+		else if (!strchr(entry->path, '/') || *remark)
+			tell("  %s/%s", entry->path, remark);
 	}
 }
 
@@ -177,8 +198,28 @@ static _Noreturn void give_up(const char *expectation)
 	wrong("%s: %s", expectation, reason.msg);
 }
 
+/* Returns whether a present version has a hole for which pinfs may wait for a week. */
+static bool may_await_loss(void)
+{
+	static struct buf heads;
+	bool may_wait = false;
+
+	buf_reset(&heads);
+	each_machine (machine)
+		if (is_member(machine) && losses_are_possible())
+			files_list_heads(machine, &heads);
+	each_item (const struct top, head, &heads) {
+		if (!losses_has_hole(&head->version))
+			continue;
+		judge_note_hole(head->name);
+		may_wait |= is_dead_machine_awaited() || losses_is_gone(&head->version);
+	}
+	return may_wait;
+}
+
 void settle(void)
 {
+	bool has_slept = false;
 	int64_t began, quiet_since, verified;
 
 	each_machine (machine)
@@ -197,6 +238,11 @@ void settle(void)
 			verified = time_running();
 			each_machine (machine)
 				verify_if_asked(machine);
+		}
+		if (may_await_loss() && !has_slept && time_running() > began + LOSS_PATIENCE) {
+			sleep_for(8 * DAY);
+			has_slept = true;
+			began = quiet_since = time_running();
 		}
 		wait_for(POLL_TIME);
 		if (compare_versions() < 0)
@@ -253,12 +299,29 @@ void expect_file(const char *path, int write)
 
 	each_item (const struct shown, entry, &agreed_tree) {
 		exists |= strcmp(entry->path, path) == 0;
-		has_write |= strcmp(entry->path, path) == 0 && entry->write == write;
+		has_write |= strcmp(entry->path, path) == 0 && entry->write == write &&
+			     entry->access == ENTRY_READABLE;
 	}
 	if (write == NO_WRITE && exists)
 		wrong("%s should not exist", path);
 	if (write != NO_WRITE && !has_write)
 		wrong("%s should have write %d", path, write);
+}
+
+void expect_readable(int write)
+{
+	each_item (const struct shown, entry, &agreed_tree)
+		if (entry->write == write && entry->access == ENTRY_READABLE)
+			return;
+	wrong("write %d should be readable", write);
+}
+
+void expect_hole(const char *path)
+{
+	each_item (const struct shown, entry, &agreed_tree)
+		if (strcmp(entry->path, path) == 0 && entry->access == ENTRY_HOLE)
+			return;
+	wrong("%s should be a hole", path);
 }
 
 void expect_conflicts(unsigned n)
@@ -313,19 +376,25 @@ void expect_own_copy(struct machine *machine)
 /* Returns 0 if nothing is left of earlier versions on @machine, and otherwise -EAGAIN. */
 static int check_versions_ended(struct machine *machine)
 {
+	static struct buf pins;
+
 	buf_each_text (name, places_ever_used())
 		if (files_read_versions(machine, name, NULL) != 0)
 			return err_set(&obstacle, -EAGAIN, "%s still has %s~versions",
 				       machine->name, name);
-	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item) {
+	buf_reset(&pins);
+	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		item_add(&pins, &pin->cid);
+	each_item (const struct cid, pinned, &pins) {
+		const struct cid root = copies_root_of(machine, pinned);
 		bool is_needed = false;
 
 		each_item (const struct top, top, &agreed_tops)
-			is_needed |= cid_equal(&top->version, &pin->cid);
+			is_needed |= cid_equal(&top->version, &root);
 		if ((!is_needed || peer_is_on_demand(machine)) &&
-		    !copies_unpin_was_cancelled(machine, &pin->cid))
+		    !copies_unpin_was_cancelled(machine, &root))
 			return err_set(&obstacle, -EAGAIN, "the Kubo of %s still pins %.80s",
-				       machine->name, cid_text(&pin->cid).s);
+				       machine->name, cid_text(&root).s);
 	}
 	return 0;
 }
@@ -338,7 +407,8 @@ static int check_versions_count(struct machine *machine)
 	if (list_finished(machine, &tops) < 0)
 		return -EAGAIN;
 	each_item (const struct top, top, &tops)
-		if (!peer_is_on_demand(machine) && !copies_include(machine, &top->version))
+		if (!peer_is_on_demand(machine) && !losses_has_hole(&top->version) &&
+		    !copies_include(machine, &top->version))
 			return err_set(&obstacle, -EAGAIN, "%s does not count its copy of %s",
 				       machine->name, top->name);
 	return 0;

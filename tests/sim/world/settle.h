@@ -2,11 +2,14 @@
  */
 #pragma once
 
-#include "tests/sim/world/steps.h"
+#include "tests/sim/world/loss_steps.h"
 
 /* Ends all faults, and waits until the members agree: they show the same tree, each holder pins
  * it, and nobody makes further versions. Then the judge checks that tree. A machine on which the
- * run has damaged blocks gets a scrub, and has to heal what the others have. */
+ * run has damaged blocks gets a scrub, and has to heal what the others have.
+ *
+ * A version with a block that is gone must be usable on each holder. If pinfs may wait for such a
+ * block, because it is a root or a dead machine is not removed, eight days pass. */
 void settle(void);
 
 /* Waits until @machine shows @write at @path, for at most @bound and one more second. */
@@ -14,6 +17,12 @@ void expect_within(int64_t bound, struct machine *machine, const char *path, int
 
 /* Expects that the tree of the last agreement has @write at @path, or no such path for NO_WRITE. */
 void expect_file(const char *path, int write);
+
+/* Expects that this tree has @write readable under any name, such as that of a conflict copy. */
+void expect_readable(int write);
+
+/* Expects that @path is in this tree, and that one of its own blocks is gone. */
+void expect_hole(const char *path);
 
 /* Expects that this tree has so many conflict copies. */
 void expect_conflicts(unsigned n);

@@ -8,6 +8,8 @@
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/loss_steps.h"
+#include "tests/sim/world/losses.h"
 #include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
@@ -51,6 +53,14 @@ void world_begin(uint64_t seed, const char *folder)
 bool is_member(const struct machine *machine)
 {
 	return members[machine->index];
+}
+
+void set_member(struct machine *machine, bool is_alive)
+{
+	members[machine->index] = is_alive;
+	each_machine (other)
+		if (!is_member(first_member) && is_member(other))
+			first_member = other;
 }
 
 struct machine *any_member(void)
@@ -240,6 +250,43 @@ int save(struct machine *machine, const char *path)
 	if (write > 0)
 		sync_files(machine);
 	return write;
+}
+
+int save_large(struct machine *machine, const char *path)
+{
+	files_make_large(judge_count_writes() + 1);
+	return save(machine, path);
+}
+
+int patch_file(struct machine *machine, const char *path)
+{
+	const int seen = read_twice(machine, path);
+	int write, r;
+
+	if (seen < 0)
+		return seen;
+	write = judge_attempt_write(machine, path, seen);
+	tell("%s changes a part of %s (write %d, over write %d)", machine->name, path, write, seen);
+	r = files_patch(machine, path, write, seen);
+	if (!succeeds(r))
+		return r;
+	judge_done_write(write);
+	return write;
+}
+
+bool sync_folder(struct machine *machine, const char *name, int64_t bound)
+{
+	tell("%s runs sync files/%s", machine->name, name);
+	return succeeds(files_sync_folder(machine, name, bound));
+}
+
+void remove_unreadable(struct machine *machine, const char *path)
+{
+	tell("%s removes %s unread", machine->name, path);
+	judge_attempt_discard(machine, path);
+	if (!strchr(path, '/'))
+		judge_attempt_folder_removal(machine, place_of(path).top);
+	succeeds(files_remove(machine, path));
 }
 
 void remove_file(struct machine *machine, const char *path)
@@ -528,20 +575,15 @@ void spoil_block(struct machine *machine, const struct cid *block, const char *n
 {
 	tell("on the disk of %s, %s becomes %s", machine->name, name, copies_state_text(state));
 	judge_note_trouble();
+	losses_begin();
 	node_spoil(node_of(machine), block, state);
+	losses_end(NULL);
 }
 
 struct cid spoil(struct machine *machine, const char *path, enum block_state state)
 {
-	struct buf tops = BUF_INIT(0);
-	struct cid block = { .len = 0 };
+	const struct cid block = block_of(machine, path);
 
-	files_list_tops(machine, &tops);
-	each_item (const struct top, top, &tops)
-		if (strcmp(top->name, place_of(path).top) == 0)
-			block = blocks_find_path(&top->version, strchr(path, '/') + 1);
-	buf_deinit(&tops);
-	need(cid_defined(&block));
 	spoil_block(machine, &block, path, state);
 	return block;
 }
@@ -635,8 +677,11 @@ void back_up(struct machine *machine)
 static void copy_backup(struct machine *machine, const struct machine *source)
 {
 	switch_off(machine);
+	losses_begin();
 	disk_copy(backup_of(source).s, machine->name);
 	node_restore(node_of(machine), node_of(source));
+	losses_end(machine);
+	judge_note_dead_disk(machine);
 	judge_note_restore(source);
 }
 

@@ -38,6 +38,9 @@ void set_up_cluster(unsigned n);
 
 bool is_member(const struct machine *machine);
 
+/* Takes a machine that has died out of the members, or puts it back. */
+void set_member(struct machine *machine, bool is_alive);
+
 /* Returns the member that the seed chooses. */
 struct machine *any_member(void);
 
@@ -72,6 +75,18 @@ int write_file(struct machine *machine, const char *path);
 
 /* Does the same, and then fsync. */
 int save(struct machine *machine, const char *path);
+
+/* Saves a file that has a root and two leaves. */
+int save_large(struct machine *machine, const char *path);
+
+/* Overwrites the beginning of a file in place, without fsync. Returns the new write, or -errno. */
+int patch_file(struct machine *machine, const char *path);
+
+/* Runs `sync files/@name`, for at most @bound. Returns whether it has succeeded. */
+bool sync_folder(struct machine *machine, const char *name, int64_t bound);
+
+/* Removes a file or folder that has a hole, and so gives up all that was in it. */
+void remove_unreadable(struct machine *machine, const char *path);
 
 void sync_files(struct machine *machine);
 void remove_file(struct machine *machine, const char *path);
@@ -134,7 +149,7 @@ void collect_slowly(struct machine *machine, int64_t duration);
 void spoil_block(struct machine *machine, const struct cid *block, const char *name,
 		 enum block_state state);
 
-/* Does the same for the block of the file or folder @path, which is below a top-level folder, in
+/* Does the same for the block of the file or folder @path, in
  * the version that the machine shows. Returns the block. */
 struct cid spoil(struct machine *machine, const char *path, enum block_state state);
 

@@ -331,13 +331,14 @@ static int64_t describe_block(struct command *command)
 	return reply(command, json_pack("{ss}", "Key", cid_text(&cid).s));
 }
 
-/* Stores a raw block or a dag-pb block. Its pin does not look at the blocks below it. */
+/* Stores a block. Its pin does not look at the blocks below it. */
 static int64_t put_block(struct command *command)
 {
 	const struct buf *bytes = &command->upload;
+	const char *codec = strstr(command->query, "cid-codec=");
 	struct cid cid;
 
-	cid_of_block(has_option(command, "cid-codec=85") ? CODEC_RAW : CODEC_DAG_PB,
+	cid_of_block(codec ? strtoull(strchr(codec, '=') + 1, NULL, 10) : CODEC_DAG_PB,
 		     bytes->len > 0 ? bytes->data : (const uint8_t *)"", bytes->len, &cid);
 	if (!node_store(command->node, &cid, bytes->data, bytes->len))
 		return refuse(command, NO_SPACE);

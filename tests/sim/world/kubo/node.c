@@ -8,7 +8,6 @@
 #include "tests/sim/world/system/network.h"
 #include "tests/sim/world/system/replace.h"
 #include "types/byte_map.h"
-#include "types/unixfs.h"
 
 #define STORAGE_MAX (UINT64_C(100) << 30)
 #define REPOSITORIES (2 * MACHINES_MAX) /* those of the nodes, and their backups */
@@ -217,27 +216,39 @@ bool node_store(struct node *node, const struct cid *cid, const void *data, size
 }
 
 /* Returns a cursor over the links in the right bytes of a block. */
-static struct unixfs links_of(const struct cid *cid, const struct block *block)
+static struct dag_links links_of(const struct cid *cid, const struct block *block)
 {
-	struct unixfs decoded = { .has_time = false };
+	struct dag_links links;
 
-	if (cid_codec(cid) == CODEC_DAG_PB)
-		need(unixfs_decode(cid, block->bytes.data, block->bytes.len, &decoded) == 0);
-	return decoded;
+	need(block &&
+	     dag_links_begin(&links, cid_codec(cid), block->bytes.data, block->bytes.len) == 0);
+	return links;
 }
 
-static bool next_link(struct unixfs *links, struct unixfs_entry *ret_link, struct cid *ret)
+bool blocks_next_link(struct dag_links *links, struct dag_link *ret_link, struct cid *ret)
 {
-	if (unixfs_next(&links->entries, ret_link) != 1)
+	if (dag_links_next(links, ret_link) != 1)
 		return false;
 	need(cid_from_bytes(ret_link->cid, ret_link->cid_len, ret, NULL) == 0);
 	return true;
 }
 
+struct dag_links blocks_links(const struct cid *cid)
+{
+	return links_of(cid, find_block(cid));
+}
+
+const struct buf *blocks_bytes(const struct cid *cid)
+{
+	const struct block *block = find_block(cid);
+
+	return block ? &block->bytes : NULL;
+}
+
 /* What a walk has met. */
 enum {
-	MET_MISSING_LEAF = 1 << 0,
-	MET_MISSING_DAG_PB = 1 << 1,
+	MET_MISSING_RAW = 1 << 0,
+	MET_MISSING_NODE = 1 << 1,
 	MET_UNREADABLE = 1 << 2,
 };
 
@@ -248,8 +259,8 @@ static unsigned walk(const struct node *node, const struct cid *cid, bool is_rec
 {
 	struct block *block = find_block(cid);
 	const struct buf *bytes = file_of(node, block);
-	struct unixfs_entry link;
-	struct unixfs links;
+	struct dag_link link;
+	struct dag_links links;
 	struct cid child;
 	unsigned met = 0;
 
@@ -257,10 +268,12 @@ static unsigned walk(const struct node *node, const struct cid *cid, bool is_rec
 		copy_in(node, block)->is_cached = bytes && node->run;
 	visit(arg, cid, bytes);
 	if (!bytes)
-		return cid_codec(cid) == CODEC_DAG_PB ? MET_MISSING_DAG_PB : MET_MISSING_LEAF;
+		return cid_codec(cid) == CODEC_RAW ? MET_MISSING_RAW : MET_MISSING_NODE;
+	if (is_recursive && bytes != &block->bytes && cid_codec(cid) == CODEC_DAG_CBOR)
+		return MET_UNREADABLE;
 	if (!is_recursive || bytes->len == 0)
 		return 0;
-	for (links = links_of(cid, block); next_link(&links, &link, &child);)
+	for (links = links_of(cid, block); blocks_next_link(&links, &link, &child);)
 		met |=
 		    bytes == &block->bytes ? walk(node, &child, true, visit, arg) : MET_UNREADABLE;
 	return met;
@@ -334,7 +347,7 @@ uint64_t node_size(const struct node *node)
 static void visit_tree(const struct cid *cid, unsigned number, node_visit visit, void *arg)
 {
 	struct block *block = find_block(cid);
-	struct unixfs_entry link;
+	struct dag_link link;
 	struct cid child;
 
 	if (block && block->visit == number)
@@ -343,7 +356,8 @@ static void visit_tree(const struct cid *cid, unsigned number, node_visit visit,
 	if (!block)
 		return;
 	block->visit = number;
-	for (struct unixfs links = links_of(cid, block); next_link(&links, &link, &child);)
+	for (struct dag_links links = links_of(cid, block);
+	     blocks_next_link(&links, &link, &child);)
 		visit_tree(&child, number, visit, arg);
 }
 
@@ -357,12 +371,12 @@ void blocks_visit_tree(const struct cid *root, node_visit visit, void *arg)
 struct cid blocks_find_path(const struct cid *root, const char *path)
 {
 	const size_t length = strcspn(path, "/");
-	struct unixfs links = links_of(root, find_block(root));
-	struct unixfs_entry link;
+	struct dag_links links = links_of(root, find_block(root));
+	struct dag_link link;
 	struct cid child;
 
 	do
-		need(next_link(&links, &link, &child));
+		need(blocks_next_link(&links, &link, &child));
 	while (link.name_len != length || memcmp(link.name, path, length) != 0);
 	return path[length] ? blocks_find_path(&child, path + length + 1) : child;
 }
@@ -380,6 +394,20 @@ void node_spoil(const struct node *node, const struct cid *cid, enum block_state
 	}
 	set_state(node, block, state);
 	copy_in(node, block)->spoiled = time_running();
+	copy_in(node, block)->was_spoiled = true;
+}
+
+void node_wipe(struct node *node)
+{
+	list_each_entry (struct block, block, &blocks, item) {
+		if (copy_in(node, block)->state == BLOCK_MISSING)
+			continue;
+		set_state(node, block, BLOCK_MISSING);
+		copy_in(node, block)->spoiled = time_running();
+		copy_in(node, block)->was_spoiled = true;
+	}
+	list_each_entry_safe (struct node_pin, pin, &node->repository.pins, item)
+		node_unpin(pin);
 }
 
 int64_t node_last_spoiled(const struct node *node)
@@ -459,6 +487,29 @@ void node_unpin(struct node_pin *pin)
 	free(pin);
 }
 
+static void mark_pinned(const struct node *node, const struct cid *cid, bool is_recursive)
+{
+	struct block *block = find_block(cid);
+	struct dag_link link;
+	struct cid child;
+
+	if (!block || copy_in(node, block)->state != BLOCK_INTACT)
+		return;
+	copy_in(node, block)->is_pinned = true;
+	for (struct dag_links links = links_of(cid, block);
+	     is_recursive && blocks_next_link(&links, &link, &child);)
+		mark_pinned(node, &child, true);
+}
+
+void node_mark_pinned(const struct node *node)
+{
+	list_each_entry (struct block, block, &blocks, item)
+		copy_in(node, block)->is_pinned = false;
+	list_each_entry (struct node_pin, pin, &node->repository.pins, item)
+		if (node_is_durable(node, pin->added))
+			mark_pinned(node, &pin->cid, pin->is_recursive);
+}
+
 static void note_orphan(void *node, const struct cid *cid, const struct buf *bytes)
 {
 	if (bytes)
@@ -489,7 +540,7 @@ bool node_begin_collection(struct node *node)
 		copy_in(node, block)->is_protected = copy_in(node, block)->is_orphaned = false;
 	list_each_entry (struct node_pin, pin, &node->repository.pins, item)
 		met |= walk(node, &pin->cid, pin->is_recursive, protect, node);
-	if (met & (MET_MISSING_DAG_PB | MET_UNREADABLE))
+	if (met & (MET_MISSING_NODE | MET_UNREADABLE))
 		return false;
 	node->collection = ++n_collections;
 	collection_began[node->machine->index] = time_running();
@@ -558,7 +609,8 @@ static void copy_repository(const struct repository *from, struct repository *to
 
 		block->copies[to->index] =
 		    (struct block_copy){ .state = original->state,
-					 .stored = LONG_AGO,
+					 .stored = original->stored ? LONG_AGO : 0,
+					 .was_spoiled = original->was_spoiled,
 					 .spoiled = original->spoiled ? time_running() : 0 };
 	}
 	repository_sizes[to->index] = repository_sizes[from->index];

@@ -7,6 +7,7 @@
 
 #include "tests/sim/world/system/machine.h"
 #include "types/cid.h"
+#include "types/dag_links.h"
 #include "types/peerid.h"
 #include "util/buf.h"
 #include "util/list.h"
@@ -76,6 +77,8 @@ struct block_copy {
 	/* The running collection has found a link to the block, or would have found one in a block
 	 * that the run has emptied. */
 	bool is_protected, is_orphaned;
+	bool is_pinned;   /* See node_mark_pinned. */
+	bool was_spoiled; /* Unlike @spoiled, this is never forgotten. */
 };
 
 /* Receives a block that a walk has found. */
@@ -131,6 +134,15 @@ uint64_t node_size(const struct node *node);
  * bytes are NULL if no node has ever had the block. @visit must not call this function. */
 void blocks_visit_tree(const struct cid *root, node_visit visit, void *arg);
 
+/* Returns the right bytes of a block, or NULL if no node has ever had it. */
+const struct buf *blocks_bytes(const struct cid *cid);
+
+/* Returns a cursor over the links in those bytes, which must exist. */
+struct dag_links blocks_links(const struct cid *cid);
+
+/* Reads the next link and its CID. Returns false at the end. */
+bool blocks_next_link(struct dag_links *links, struct dag_link *ret_link, struct cid *ret);
+
 /* Returns the CID of the entry @path below the folder @root. The entry must exist. */
 struct cid blocks_find_path(const struct cid *root, const char *path);
 
@@ -138,6 +150,9 @@ struct cid blocks_find_path(const struct cid *root, const char *path);
 
 /* Gives the file of a block the @state, without Kubo's knowledge, and records the time. */
 void node_spoil(const struct node *node, const struct cid *cid, enum block_state state);
+
+/* Removes all blocks in that way, and all pins. The node must be stopped. */
+void node_wipe(struct node *node);
 
 /* Returns the latest time that node_spoil has recorded, or 0. A collection also records the time
  * for the blocks that it deletes because of such damage. */
@@ -162,9 +177,12 @@ void node_pin(struct node *node, const struct cid *cid, bool is_recursive);
 
 void node_unpin(struct node_pin *pin);
 
+/* Sets block_copy.is_pinned for exactly the intact blocks that a durable pin reaches. */
+void node_mark_pinned(const struct node *node);
+
 /* Begins a garbage collection, unless one is running: finds the blocks that the pins and the
- * running commands protect. Returns false, and begins none, if a dag-pb block of a pin is missing
- * or unreadable. */
+ * running commands protect. Returns false, and begins none, if a block of a pin is missing
+ * or unreadable. A link with the raw codec protects one block of any codec, and may dangle. */
 bool node_begin_collection(struct node *node);
 
 /* Ends the running collection, if there is one, and removes the unprotected blocks. The seed

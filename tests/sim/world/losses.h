@@ -1,0 +1,35 @@
+/*
+ * Knows what the surviving machines can still read. The simulation has the right bytes of all
+ * blocks that have ever existed, so it also knows which writes are behind a hole.
+ *
+ * A block is *gone* if no member's Kubo has it intact. A destruction *endangers* a write if it
+ * leaves no version through which the members reach the write by pinned and synced blocks, and the
+ * log of its author need not have it. The judge excuses the loss of no other write.
+ */
+#pragma once
+
+#include "tests/sim/world/files.h"
+
+/* Records that @root is a version of a folder. Any fiber may call it. */
+void losses_note_version(const struct cid *root);
+
+/* These two enclose each destruction, and tell the judge what it has endangered. @dead_disk is the
+ * machine that has lost its data folder too, or NULL. */
+void losses_begin(void);
+void losses_end(const struct machine *dead_disk);
+
+/* Returns whether the run has destroyed anything. */
+bool losses_are_possible(void);
+
+bool losses_is_gone(const struct cid *block);
+
+/* Returns whether any block of the tree @root is gone. */
+bool losses_has_hole(const struct cid *root);
+
+/* Finds a block of the tree @root that @machine lacks, although neither the block nor one above it
+ * is gone. Returns false if there is none. */
+bool losses_find_healable(const struct machine *machine, const struct cid *root, struct cid *ret);
+
+/* Appends a struct shown to @ret for each file and folder of @top that a gone block makes
+ * unreadable. */
+void losses_list_unreadable(const struct top *top, struct buf *ret);
