@@ -10,6 +10,7 @@
 #include "util/order.h"
 
 #define SECOND_MS 1000
+#define SET_BACK_MS 60000 /* Smaller steps of the clock are ignored. */
 
 void timeline_deinit(struct timeline *timeline)
 {
@@ -51,6 +52,21 @@ static bool covers_multiple_of(const struct span *span, int64_t unit_ms)
 	return round_up(span->record.opened_ms, unit_ms) < span->until_ms;
 }
 
+static int64_t proven_length_ms(const struct span *span)
+{
+	return span->proven_until_ms - span->proven.opened_ms;
+}
+
+/* Returns whether the clock was set back between the openings of @span and of its @follower, or
+ * before @span has ended. */
+static bool was_set_back(const struct span *span, const struct span *follower)
+{
+	const int64_t opened_ms = span->record.opened_ms - SET_BACK_MS;
+
+	return follower->record.opened_ms < opened_ms ||
+	       span->until_ms < opened_ms + proven_length_ms(span);
+}
+
 void timeline_judge(struct timeline *timeline)
 {
 	int64_t last_day_ms = INT64_MIN; /* the start of the last day that a span has reached */
@@ -65,11 +81,17 @@ void timeline_judge(struct timeline *timeline)
 		span->until_ms = span->record.closed_ms;
 		if (span->is_replaced && follower->record.opened_ms > span->until_ms)
 			span->until_ms = follower->record.opened_ms;
+		span->proven_until_ms = span->proven.closed_ms;
+		if (span->is_replaced && follower->proven.opened_ms > span->proven_until_ms)
+			span->proven_until_ms = follower->proven.opened_ms;
 		day_ms = round_down(follower ? span->until_ms - 1 : span->record.opened_ms,
 				    TIMELINE_DAY_MS);
-		if (!follower || day_ms > last_day_ms || covers_multiple_of(span, TIMELINE_DAY_MS))
+		if (!follower || day_ms > last_day_ms ||
+		    covers_multiple_of(span, TIMELINE_DAY_MS) ||
+		    proven_length_ms(span) > TIMELINE_DAY_MS)
 			span->tier = TIER_DAILY;
-		else if (!span->is_replaced || covers_multiple_of(span, TIMELINE_HOUR_MS))
+		else if (!span->is_replaced || covers_multiple_of(span, TIMELINE_HOUR_MS) ||
+			 was_set_back(span, follower))
 			span->tier = TIER_HOURLY;
 		else
 			span->tier = TIER_BRIEF;
@@ -77,12 +99,13 @@ void timeline_judge(struct timeline *timeline)
 	}
 }
 
-int64_t span_end_ms(const struct span *span, int32_t versions_days)
+bool span_is_over(const struct span *span, int32_t versions_days, int64_t now_ms, int64_t proven_ms)
 {
-	if (span->record.state == RECORD_OPEN)
-		return INT64_MAX;
-	return span->until_ms +
-	       (span->tier == TIER_BRIEF ? TIMELINE_HOUR_MS : versions_days * TIMELINE_DAY_MS);
+	const int64_t period_ms =
+	    span->tier == TIER_BRIEF ? TIMELINE_HOUR_MS : versions_days * TIMELINE_DAY_MS;
+
+	return span->record.state != RECORD_OPEN && span->until_ms + period_ms <= now_ms &&
+	       span->proven_until_ms + period_ms <= proven_ms;
 }
 
 int64_t span_first_time(const struct span *span, int64_t now_ms)
@@ -136,8 +159,11 @@ static int read_records(const struct store_txn *txn, const char *folder, struct 
 
 	timeline_deinit(ret);
 	while (r == 0 && (r = records_next(txn, folder, &record.key, &record)) == 0 &&
-	       (ret->n == 0 || record_keys_share_name(&record.key, &ret->spans[0].record.key)))
+	       (ret->n == 0 || record_keys_share_name(&record.key, &ret->spans[0].record.key))) {
 		r = add_span(ret, &record);
+		if (r == 0)
+			r = record_times_get(txn, &record, &ret->spans[ret->n - 1].proven);
+	}
 	timeline_judge(ret);
 	return r == -ENOENT ? 0 : r;
 }

@@ -12,13 +12,15 @@
  *   5. A brief record ends an hour after its span, and any other one fuse.versions_days after it. A
  *      full disk ends brief records early, and then hourly ones, but never daily ones. A replaced
  *      version that Kubo keeps for lack of a complete successor keeps its record too.
+ *   6. These periods must have passed both by date and in proven time (running_time.h). A state
+ *      during which the clock was set back may have seen a full hour, and so is not brief.
  *
  * A timeline points into the transaction that has read it. Any thread may call these functions.
  * Source: docs/dev/decisions/0029.
  */
 #pragma once
 
-#include "store/records.h"
+#include "store/record_times.h"
 
 #define TIMELINE_HOUR_MS ((int64_t)3600 * 1000)
 #define TIMELINE_DAY_MS (24 * TIMELINE_HOUR_MS)
@@ -39,6 +41,10 @@ struct span {
 	int64_t until_ms; /* the first time after the span, or INT64_MAX */
 	bool is_replaced; /* A later state has taken the place of this one. */
 	enum span_tier tier;
+	/* The times of the record, and the end of a closed span, in proven time. They are 0 for a
+	 * version in the pinset. */
+	struct record_times proven;
+	int64_t proven_until_ms;
 };
 
 /* The spans of one name, the oldest first. A zeroed struct is an empty timeline. */
@@ -62,7 +68,7 @@ int timeline_read_next(const struct store_txn *txn, struct timeline *timeline);
  * Returns 0, even if there are none, or -errno. */
 int timeline_read_pinset(const struct store_txn *txn, const char *folder, struct timeline *ret);
 
-/* Applies the rules 1 to 4 to spans of which only the records are set. */
+/* Completes spans of which only the fields @record and @proven are set. */
 void timeline_judge(struct timeline *timeline);
 
 /* Returns whether the name had the state @span at the Unix time @time_ms. */
@@ -71,8 +77,10 @@ static inline bool span_covers(const struct span *span, int64_t time_ms)
 	return span->record.opened_ms <= time_ms && time_ms < span->until_ms;
 }
 
-/* Returns the Unix time at which the record of @span ends by rule 5, or INT64_MAX if it is open. */
-int64_t span_end_ms(const struct span *span, int32_t versions_days);
+/* Returns whether the period of @span has passed (rules 5 and 6) at the Unix time @now_ms and the
+ * proven time @proven_ms. */
+bool span_is_over(const struct span *span, int32_t versions_days, int64_t now_ms,
+		  int64_t proven_ms);
 
 /* Returns a round time soon after the start of @span: a full hour if the span began more than an
  * hour before @now_ms, and otherwise a full second. The result is finer if the span is too short.

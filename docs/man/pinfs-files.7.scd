@@ -459,10 +459,14 @@ holds for the first state of each day in UTC, and for the state before a
 removal. A full disk is the exception. Other records last for an hour.
 
 These periods begin when the next state is complete on this peer, or when the
-version is removed or moves away. They follow this peer's setting and clock, and
-do not end before the time of the cluster agrees. If the clock jumps forward by
-more than 5 minutes while the peer runs, the periods that have begun are
-extended by at least as much, until the next start.
+version is removed or moves away. They follow this peer's setting. A period must
+have passed by this peer's date, by the time of the cluster, and in the time for
+which this peer has run or was suspended. So neither a wrong date nor a restart
+shortens it.
+
+The time switched off counts too, if another peer's clock has agreed with this
+one within 5 minutes, both before and afterwards. On a single machine it does
+not count, so the space returns later.
 
 Apart from a lack of space, only these commands on this machine end records
 early:

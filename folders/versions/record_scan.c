@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "store/running_time.h"
 #include "types/hash.h"
 #include "util/array.h"
 #include "util/order.h"
@@ -23,39 +23,6 @@ uint64_t record_scan_hash(const uint8_t *cid, size_t n)
 	return hash_short(cid, n);
 }
 
-/* ---- jumps of the clock ---- */
-
-/* Widens the times of @jump so that they include those of @earlier. */
-static void cover(struct clock_jump *jump, const struct clock_jump *earlier)
-{
-	if (earlier->from_ms < jump->from_ms)
-		jump->from_ms = earlier->from_ms;
-	if (earlier->until_ms > jump->until_ms)
-		jump->until_ms = earlier->until_ms;
-}
-
-void clock_jumps_add(struct clock_jumps *jumps, struct clock_jump jump)
-{
-	if (jumps->n > 0)
-		cover(&jump, &jumps->all[jumps->n - 1]);
-	if (jumps->n == CLOCK_JUMPS_MAX) {
-		jumps->all[1].length_ms += jumps->all[0].length_ms;
-		memmove(jumps->all, jumps->all + 1, --jumps->n * sizeof(jump));
-	}
-	jumps->all[jumps->n++] = jump;
-}
-
-/* Returns how far the clock has jumped forward since it showed @time_ms. */
-static int64_t jumped_since(const struct clock_jumps *jumps, int64_t time_ms)
-{
-	int64_t sum_ms = 0;
-
-	for (size_t i = 0; i < jumps->n; i++)
-		if (jumps->all[i].from_ms <= time_ms && time_ms <= jumps->all[i].until_ms)
-			sum_ms += jumps->all[i].length_ms;
-	return sum_ms;
-}
-
 /* ---- reading ---- */
 
 static bool is_over(const struct store_txn *txn, const struct span *span,
@@ -64,8 +31,7 @@ static bool is_over(const struct store_txn *txn, const struct span *span,
 	const struct version_record *record = &span->record;
 	struct cid cid;
 
-	if (span_end_ms(span, rules->days) >
-	    rules->now_s * 1000 - jumped_since(&rules->jumps, record->closed_ms))
+	if (!span_is_over(span, rules->days, rules->now_s * 1000, running_time_proven_ms(txn)))
 		return false;
 	/* The period of the last complete version begins only when its successor is complete. */
 	record_cid(record, &cid);
@@ -118,6 +84,8 @@ int record_scan_read(struct record_scan *scan, struct store *store,
 		store_read_end(txn);
 	} while (r == 0);
 	timeline_deinit(&timeline);
+	if (scan->n_closed > 0)
+		running_time_note_wait(store);
 	if (scan->n_closed > 1)
 		qsort(scan->closed, scan->n_closed, sizeof(*scan->closed), uint64_compare);
 	return r == -ENOENT ? 0 : r;

@@ -30,28 +30,9 @@ struct record_scan {
 	struct vanished vanished;
 };
 
-/* This peer's clock has jumped forward by @length_ms, as when it is set after a boot. Records that
- * have closed from @from_ms to @until_ms by the former clock are younger than they seem. */
-struct clock_jump {
-	int64_t from_ms, until_ms, length_ms;
-};
-
-#define CLOCK_JUMPS_MAX 32
-
-/* The forward jumps since the start, the oldest first. */
-struct clock_jumps {
-	size_t n;
-	struct clock_jump all[CLOCK_JUMPS_MAX];
-};
-
-/* Adds a jump, which also delays the records that earlier jumps have delayed. In a full list, the
- * two oldest jumps become one, which can only keep a record longer. */
-void clock_jumps_add(struct clock_jumps *jumps, struct clock_jump jump);
-
 /* The settings for a scan. */
 struct record_rules {
 	int64_t now_s;
-	struct clock_jumps jumps;
 	int32_t days;       /* fuse.versions_days */
 	bool keeps_records; /* With false, all records end. */
 };

@@ -38,7 +38,6 @@
 #define RETRY_MS 10000
 /* A pass is followed by a pause of this many times its duration. */
 #define REST_SHARE 20
-#define JUMP_MS 300000 /* Smaller steps of the clock are ignored. */
 /* Maximum number of pins in one request. */
 #define CHANGES_AT_ONCE 256
 /* How long this peer waits for each member whose turn comes first (see is_own_turn). */
@@ -84,11 +83,6 @@ struct sweep {
 	int failure;           /* the error of the last request, which is logged once */
 	int record_failure;    /* the same for the last change of records */
 
-	/* The wall clock and the boot clock at the last tick, and the time from which the former
-	 * has run without a jump. */
-	int64_t wall_ms, boot_ms, steady_ms;
-	struct clock_jumps jumps;
-
 	/* Other threads also use the remaining fields. */
 	_Atomic int64_t needed_since;
 	atomic_bool needs_more; /* @needed_since has moved back */
@@ -104,8 +98,6 @@ int sweep_new(struct folders *folders)
 		return -ENOMEM;
 	sweep->folders = folders;
 	sweep->search_due = true;
-	sweep->wall_ms = sweep->steady_ms = clock_now_ns() / NS_PER_MS;
-	sweep->boot_ms = clock_boot_ms();
 	eviction_init(&sweep->eviction, folders);
 	atomic_store(&sweep->needed_since, INT64_MAX);
 	folders->sweep = sweep;
@@ -542,20 +534,6 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms);
 }
 
-static void watch_clock(struct sweep *sweep)
-{
-	const int64_t wall_ms = clock_now_ns() / NS_PER_MS, boot_ms = clock_boot_ms();
-	const int64_t expected_ms = sweep->wall_ms + boot_ms - sweep->boot_ms;
-
-	if (wall_ms > expected_ms + JUMP_MS)
-		clock_jumps_add(&sweep->jumps, (struct clock_jump){ sweep->steady_ms, expected_ms,
-								    wall_ms - expected_ms });
-	if (llabs(wall_ms - expected_ms) > JUMP_MS)
-		sweep->steady_ms = wall_ms;
-	sweep->wall_ms = wall_ms;
-	sweep->boot_ms = boot_ms;
-}
-
 /* A record ends by this peer's clock, but not before the cluster's time has come too. So neither a
  * wrong clock here nor one on another machine shortens it. */
 static struct record_rules record_rules_of(const struct folders *folders)
@@ -563,7 +541,6 @@ static struct record_rules record_rules_of(const struct folders *folders)
 	const int64_t own_s = clock_now_s(), cluster_s = expiry_now_s(folders->cluster);
 
 	return (struct record_rules){ .now_s = cluster_s < own_s ? cluster_s : own_s,
-				      .jumps = folders->sweep->jumps,
 				      .days = folders->versions_days,
 				      .keeps_records = folders->keeps_records };
 }
@@ -574,7 +551,6 @@ void sweep_tick(struct folders *folders)
 	struct sweep *sweep = folders->sweep;
 	struct pass *pass = &sweep->pass;
 
-	watch_clock(sweep);
 	if (!is_pass_due(sweep, &clock))
 		return;
 	*pass = (struct pass){ .searches_all = sweep->search_due,

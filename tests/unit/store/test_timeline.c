@@ -33,7 +33,8 @@ static void judge(struct name *name)
 	struct timeline timeline = timeline_of(name);
 
 	for (size_t i = 0; i < name->n; i++)
-		name->spans[i] = (struct span){ .record = name->spans[i].record };
+		name->spans[i] = (struct span){ .record = name->spans[i].record,
+						.proven = name->spans[i].proven };
 	timeline_judge(&timeline);
 }
 
@@ -42,6 +43,8 @@ static void add(struct name *name, int64_t opened_ms, int64_t closed_ms, enum re
 	name->spans[name->n].record = (struct version_record){
 		.state = state, .opened_ms = opened_ms, .closed_ms = closed_ms, .size = name->n
 	};
+	name->spans[name->n].proven =
+	    (struct record_times){ opened_ms, state == RECORD_OPEN ? opened_ms : closed_ms };
 	name->n++;
 	judge(name);
 }
@@ -221,6 +224,13 @@ NAME_TEST(the_state_before_a_removal_is_hourly)
 
 /* ---- rule 5: the end of a record ---- */
 
+static void assert_end(int64_t end_ms, const struct span *span, int32_t days)
+{
+	assert_true(span_is_over(span, days, end_ms, end_ms));
+	assert_false(span_is_over(span, days, end_ms - 1, INT64_MAX));
+	assert_false(span_is_over(span, days, INT64_MAX, end_ms - 1));
+}
+
 NAME_TEST(a_brief_record_ends_an_hour_after_its_span_and_others_versions_days_after_it)
 {
 	add(name, TEN - 2 * MINUTE, TEN - MINUTE, RECORD_REPLACED);
@@ -228,10 +238,28 @@ NAME_TEST(a_brief_record_ends_an_hour_after_its_span_and_others_versions_days_af
 	add_next(name, TEN + 2 * MINUTE);
 	add_open(name, TEN + 3 * MINUTE);
 	assert_tiers("dhbd", name);
-	assert_int_equal(TEN - MINUTE + 7 * DAY, span_end_ms(&name->spans[0], 7));
-	assert_int_equal(TEN + MINUTE + 3650 * DAY, span_end_ms(&name->spans[1], 3650));
-	assert_int_equal(TEN + 3 * MINUTE + HOUR, span_end_ms(&name->spans[2], 7));
-	assert_int_equal(INT64_MAX, span_end_ms(&name->spans[3], 7));
+	assert_end(TEN - MINUTE + 7 * DAY, &name->spans[0], 7);
+	assert_end(TEN + MINUTE + 3650 * DAY, &name->spans[1], 3650);
+	assert_end(TEN + 3 * MINUTE + HOUR, &name->spans[2], 7);
+	assert_false(span_is_over(&name->spans[3], 7, INT64_MAX, INT64_MAX));
+}
+
+NAME_TEST(a_state_during_which_the_clock_was_set_back_is_not_brief)
+{
+	add(name, TEN, TEN + MINUTE, RECORD_REPLACED);
+	add_next(name, TEN + 2 * MINUTE);
+	add_open(name, TEN + 2 * MINUTE);
+	assert_tiers("dbd", name);
+	name->spans[1].proven.closed_ms += HOUR;
+	judge(name);
+	assert_tiers("dhd", name);
+	name->spans[1].proven.closed_ms -= HOUR;
+	name->spans[2].record.opened_ms -= DAY;
+	judge(name);
+	assert_tiers("dhd", name);
+	name->spans[1].proven.closed_ms += DAY;
+	judge(name);
+	assert_tiers("ddd", name);
 }
 
 /* ---- round times ---- */
