@@ -78,6 +78,51 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"the disk of Kubo has failed to write, so this peer pins nothing, and keeps "
 		"changes of files/ in its log: {reason}",
 	},
+	[PROBLEM_FILES_MISSING] = {
+		"files_missing", SEVERITY_ALARM,
+		"{paths}{if more} and {more} more{end} cannot be read: {if lost}no machine has "
+		"{files|it|them}{end}{if peers}this peer waits for {peers}{end}{if asking}this peer "
+		"is asking the other machines{end}{if machines}. The other files of {name} are on "
+		"{machines} {machines|machine|machines}, although copies with missing files do not "
+		"count{end}",
+		{ { ". ", "status/damaged has all paths", .when = "more" },
+		  { ". ", "Start {peers}, or write a machine that is gone for good to peers/remove",
+		    .page = "start {peers}, or remove a machine that is gone for good",
+		    .when = "peers", .kind = REMEDY_SHOW_PEERS },
+		  { ". ", "If you have an archive, run `echo FOLDER > archive/heal`" },
+		  { ". ",
+		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
+		    "`cp -a` if you have a backup",
+		    .command = "rm -r {path:word}",
+		    .page = "otherwise delete what is missing in \"Files\", and upload it again if "
+			    "you have a backup",
+		    DESTROYS("removes that file or folder on all machines") } },
+	},
+	[PROBLEM_FILES_AWAITED] = {
+		"files_awaited", SEVERITY_WARNING,
+		"{paths}{if more} and {more} more{end} {files|has|have} not arrived yet{if peers}: "
+		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
+		"{machines} {machines|machine|machines}{end}",
+		{ { ". ", "status/damaged has all paths", .when = "more" },
+		  { ". ", "The transfer continues by itself when the machines are connected" },
+		  { ". ", "If a machine is gone for good, write its name to peers/remove",
+		    .page = "if a machine is gone for good, remove it", .when = "peers",
+		    .kind = REMEDY_SHOW_PEERS } },
+	},
+	[PROBLEM_MORE_FILES_MISSING] = {
+		"more_files_missing", SEVERITY_WARNING,
+		"further names in files/ that lack files: {name_count}",
+		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS } },
+	},
+	[PROBLEM_EARLIER_FILES_MISSING] = {
+		"earlier_files_missing", SEVERITY_NOTICE,
+		"{versions} earlier {versions|version lacks|versions lack} content, such as {path}. "
+		"That does not affect the present files, and ends when the {versions|version "
+		"expires|versions expire}",
+		{ { ". ",
+		    "If you need that content, start a machine that has it, or run `echo FOLDER > "
+		    "archive/heal` if you have an archive" } },
+	},
 	[PROBLEM_BLOCKS_DAMAGED] = {
 		"blocks_damaged", SEVERITY_ALARM,
 		"damaged blocks in Kubo, whose files cannot be read on this peer: {blocks}{if "
@@ -138,6 +183,13 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { ", or ", "write \"fast\" to ipfs/scrub",
 		    .command = "echo fast > ipfs/scrub", .page = "To speed it up: {command}" } },
 	},
+	[PROBLEM_COLLECTION_WAITS] = {
+		"collection_waits", SEVERITY_NOTICE,
+		"automatic garbage collections wait, because they would delete the intact content "
+		"below a missing block. They resume when that block is back, when its file or "
+		"folder is removed, or when room runs out",
+		{ { "; ", "status/damaged has the paths" } },
+	},
 	[PROBLEM_COLLECTION_SLOW] = {
 		"collection_slow", SEVERITY_NOTICE,
 		"Kubo has been collecting garbage for {seconds} s, and pins nothing until it "
@@ -159,9 +211,12 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"the last garbage collection has failed, so space was not freed: {error}",
 		{ { NULL, "end this report: {command}", DISMISSES("collection_failed") },
 		  { "; ",
-		    "heal or remove the pins in status/damaged, if there are any, and write to "
-		    "ipfs/gc, which {harm}",
-		    .page = "heal the damaged pins, if there are any, and try again", COLLECTS } },
+		    "wait for the scrub, if ipfs/scrub shows one. If pinfs has not created Kubo's "
+		    "repository, also heal or remove the pins in status/damaged that were not made "
+		    "in files/. Then write to ipfs/gc, which {harm}",
+		    .page = "try again when this machine has checked its copies. If pinfs has not "
+			    "created Kubo's repository, first heal the damaged pins",
+		    COLLECTS } },
 	},
 	[PROBLEM_SAVE_FAILED] = {
 		"save_failed", SEVERITY_WARNING,
