@@ -368,6 +368,13 @@ static bool is_stalled(const struct content_task *task, const struct block *bloc
 	       (block->status == -ENOENT || block->status == -ETIMEDOUT);
 }
 
+/* Returns whether the fetch has stalled, or has failed for any reason, such as a full disk. */
+static bool is_unavailable(const struct content_task *task, const struct block *block)
+{
+	return is_stalled(task, block) ||
+	       (block->state == BLOCK_FAILED && is_answer(task, block, BLOCK_ANYWHERE));
+}
+
 /* Lets the peer check its copy of the pin that the task reads, if the block is damaged or stalled.
  */
 static void report_if_bad(struct content_task *task, struct block *block, const struct cid *cid)
@@ -459,7 +466,7 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 	report_if_bad(task, block, cid);
 	/* In the task's next run, the top-level name can fall back to a version that the local Kubo
 	 * has completely. */
-	if (task->this_run.incomplete_version && is_stalled(task, block) &&
+	if (task->this_run.incomplete_version && is_unavailable(task, block) &&
 	    name_mark_stalled(content, task->this_run.incomplete_version) &&
 	    task_may_wait(task) == 0)
 		return task_wait(task, &content->block_waiters);
