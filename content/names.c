@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "content/internal.h"
-#include "store/history.h"
+#include "store/last_versions.h"
 #include "store/pinset.h"
 #include "store/timeline.h"
 #include "types/hash.h"
@@ -391,41 +391,36 @@ bool name_mark_stalled(struct content *content, uint64_t incomplete)
 	return true;
 }
 
-/* Replaces the present version @ret by the last complete one, if there is one. */
-static void fall_back(struct content *content, const struct store_txn *txn, const char *shown,
-		      struct named_pin *ret)
+/* Replaces the present version @ret by its substitute, if there is one. */
+static void fall_back(struct content *content, const struct store_txn *txn, struct named_pin *ret)
 {
 	const struct history_viewer viewer = { last_own_edit, &content->actors };
-	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
-	const struct history_entry *fallback;
-	struct resolved resolved = { 0 };
+	struct substitute fallback;
 
-	name_folder(name, name_of_shown(shown, name), folder);
-	if (history_resolve(txn, folder, &viewer, &resolved) == 0 &&
-	    history_find_fallback(txn, folder, &viewer, &resolved, &fallback) == 0) {
-		history_cid(&resolved.history, fallback, &ret->cid);
-		ret->time_ns = clock_ns_of(fallback->stored, 0);
-		ret->incomplete = 0;
-	}
-	resolved_deinit(&resolved);
+	if (last_versions_find_fallback(txn, &ret->cid, &viewer, &fallback) < 0)
+		return;
+	cid_copy(&ret->cid, &fallback.cid);
+	ret->time_ns = clock_ns_of(fallback.stored, 0);
+	ret->incomplete = 0;
 }
 
-/* Marks the present version @ret as incomplete if the local Kubo has not pinned it. Then falls back
- * to the last complete version if a block has stalled or the author is down. A peer to which the
- * pin is not allocated ignores whether the author is down, because it reads from the holders. */
-static void choose_version(struct content *content, const struct store_txn *txn, const char *name,
+/* Marks the present version @ret as incomplete unless its copy is whole or usable. Then falls back
+ * if a fetch has failed or the author is down. A peer to which the pin is not allocated ignores
+ * whether the author is down, because it reads from the holders. */
+static void choose_version(struct content *content, const struct store_txn *txn,
 			   const struct cached_name *present, struct named_pin *ret)
 {
 	struct status_row status;
 
 	if (present->author.len == 0 || status_get(txn, present->serial, &status) < 0 ||
-	    status.status == STATUS_PINNED)
+	    status.status == STATUS_PINNED ||
+	    (status.was_pinned && history_is_usable(txn, &ret->cid)))
 		return;
 	ret->incomplete = hash_short(ret->cid.bytes, ret->cid.len) | 1;
 	if (has_stalled(content, ret->incomplete) ||
 	    (status.status != STATUS_REMOTE &&
 	     !content->cluster.is_up(content->cluster.arg, &present->author)))
-		fall_back(content, txn, name, ret);
+		fall_back(content, txn, ret);
 }
 
 static int find_in_root(struct content *content, const char *name, bool falls_back,
@@ -441,7 +436,7 @@ static int find_in_root(struct content *content, const char *name, bool falls_ba
 	if (r == 0)
 		*ret = present->pin;
 	if (r == 0 && falls_back)
-		choose_version(content, txn, name, present, ret);
+		choose_version(content, txn, present, ret);
 	store_read_end(txn);
 	return r;
 }
@@ -495,6 +490,18 @@ enum status name_status_here(struct content *content, const struct cid *cid)
 bool name_is_pinned_here(struct content *content, const struct cid *cid)
 {
 	return name_status_here(content, cid) == STATUS_PINNED;
+}
+
+bool name_is_usable_here(struct content *content, const struct cid *cid)
+{
+	struct store_txn *txn;
+	bool is_usable;
+
+	if (store_read(content->store, &txn) < 0)
+		return false;
+	is_usable = history_is_usable(txn, cid);
+	store_read_end(txn);
+	return is_usable;
 }
 
 int name_present(struct content *content, const char *name, struct named_pin *ret)
@@ -555,7 +562,7 @@ bool name_find_base(struct content *content, const struct cid *cid, struct cid *
 	struct pin pin;
 
 	cid_copy(ret, cid);
-	if (name_is_pinned_here(content, cid))
+	if (name_is_usable_here(content, cid))
 		return true;
 	if (store_read(content->store, &txn) < 0)
 		return false;
@@ -565,7 +572,7 @@ bool name_find_base(struct content *content, const struct cid *cid, struct cid *
 		cid_copy(ret, &pin.pin_update);
 	pin_deinit(&pin);
 	store_read_end(txn);
-	return cid_defined(ret) && name_is_pinned_here(content, ret);
+	return cid_defined(ret) && name_is_usable_here(content, ret);
 }
 
 void name_report_damage(struct content *content, const char *versions, const char *name,

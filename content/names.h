@@ -15,8 +15,8 @@
  *   - If a folder has concurrent versions that are not merged yet, each peer gives the plain
  *     name to the version that contains the last edit made on that peer.
  *   - If a peer cannot fetch the present version, it "falls back": it shows the last version of
- *     which it stores all blocks. This can happen if the peer that wrote the present version is
- *     down, or if the fetch of a block has stalled.
+ *     which it has a whole or usable copy (store/last_versions.h). This can happen if the peer that
+ *     wrote the present version is down, or if the fetch of a block has stalled or failed.
  *
  * Threads: functions that take a struct content need content.lock.
  */
@@ -36,7 +36,7 @@ struct named_pin {
 	/* For an earlier version, the Unix time at which it was replaced or removed. */
 	int64_t replaced;
 	/* Non-zero if the blocks of this version may be unavailable. That applies to a present
-	 * version that was written through files/, and that the local Kubo has not pinned. The
+	 * version that was written through files/, and that has no whole or usable copy. The
 	 * value is then a hash of @cid, which identifies the version if a fetch stalls. */
 	uint64_t incomplete;
 };
@@ -69,7 +69,7 @@ struct names {
  * Finds the pin that appears as @name. Returns 0, -ENOENT, or an error of the store.
  *
  *   - To find a top-level name, pass NULL as @versions. If the present version cannot be fetched,
- *     the result may be the last version of which this peer stores all blocks.
+ *     the result may be the version to which the name falls back.
  *   - To find an earlier version, pass "NAME~versions" as @versions, and the version's name in that
  *     folder as @name.
  */
@@ -96,7 +96,10 @@ enum status name_status_here(struct content *content, const struct cid *cid);
 /* Returns whether the stored status of the pin @cid says that the local Kubo has pinned it. */
 bool name_is_pinned_here(struct content *content, const struct cid *cid);
 
-/* Finds a tree that the local Kubo has pinned, and that shares most blocks with the pin @cid: that
+/* Returns whether the pin @cid has a whole or usable copy here (store/holes.h). */
+bool name_is_usable_here(struct content *content, const struct cid *cid);
+
+/* Finds a tree that is whole or usable here, and that shares most blocks with the pin @cid: that
  * pin itself, or the one that it updates. Returns false if there is none. */
 bool name_find_base(struct content *content, const struct cid *cid, struct cid *ret);
 

@@ -48,6 +48,7 @@ void folders_report(struct folders *folders, struct problems *problems)
 	problems_append(problems, &folders->unstored_problems);
 	pthread_mutex_unlock(&folders->lock);
 	sweep_problems(folders, problems);
+	last_copy_problems(folders, problems);
 	splits_problems(folders, problems);
 	cluster_report(folders->cluster, problems);
 }

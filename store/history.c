@@ -1,10 +1,10 @@
 #include "store/history.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/holes.h"
 #include "store/notes.h"
 #include "store/pinset.h"
 #include "util/array.h"
@@ -151,77 +151,9 @@ int history_read_name(const struct store_txn *txn, const char *name, size_t n, s
 	return history_read(txn, folder, ret);
 }
 
-/* ---- the order of entries ---- */
-
-static int compare_cids(const struct history *history, const struct history_entry *a,
-			const struct history_entry *b)
-{
-	return bytes_compare(history->cids.data + a->cid_at, a->cid_len,
-			     history->cids.data + b->cid_at, b->cid_len);
-}
-
-/* Orders versions by the time at which they were first stored. The lowest CID wins a tie. */
-static bool is_stored_later(const struct history *history, const struct history_entry *a,
-			    const struct history_entry *b)
-{
-	return a->stored != b->stored ? a->stored > b->stored : compare_cids(history, a, b) < 0;
-}
-
-/* Orders present pins by their timestamps, newest first. The lowest CID wins a tie. */
-static int compare_present(const struct history *history, const struct history_entry *a,
-			   const struct history_entry *b)
-{
-	if (a->timestamp != b->timestamp)
-		return a->timestamp > b->timestamp ? -1 : 1;
-	return compare_cids(history, a, b);
-}
-
-/* ---- the last complete version ---- */
-
-/* Returns the present pin that comes first in the order of compare_present, or NULL. */
-static const struct history_entry *find_newest(const struct history *history)
-{
-	const struct history_entry *newest = NULL;
-
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if (entry->state == HISTORY_PRESENT &&
-		    (!newest || compare_present(history, entry, newest) < 0))
-			newest = entry;
-	}
-	return newest;
-}
-
-/* Returns whether @entry is a version of the folder. A present pin that another program has made is
- * not: it merely has the same name. */
-static bool is_version(const struct history_entry *entry)
-{
-	return entry->state != HISTORY_PRESENT || entry->made;
-}
-
-const struct history_entry *history_last_complete(const struct history *history)
-{
-	const struct history_entry *last = NULL;
-
-	/* Find the latest version that Kubo has, or that a user has removed. If the removal is the
-	 * later one, there is no fallback, because removed content must not reappear. */
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if (is_version(entry) && !entry->suffixed &&
-		    (entry->copy != HISTORY_NO_COPY || entry->removed) &&
-		    (!last || is_stored_later(history, entry, last)))
-			last = entry;
-	}
-	return last && !last->removed ? last : NULL;
-}
-
-/* Reads the version vector of @entry. It is empty if the version has no stamps, or cannot be
- * decoded. Returns 0 or -ENOMEM. */
-static int read_vector(const struct store_txn *txn, const char *folder,
-		       const struct history *history, const struct history_entry *entry,
-		       struct version_vector *ret)
+int history_read_vector(const struct store_txn *txn, const char *folder,
+			const struct history *history, const struct history_entry *entry,
+			struct version_vector *ret)
 {
 	struct pin_row row;
 	struct cid cid;
@@ -244,179 +176,38 @@ static int read_vector(const struct store_txn *txn, const char *folder,
 	return r == -ENOMEM ? r : 0;
 }
 
-/* Which edits of the viewer a version has. */
-struct own_edits {
-	uint64_t last; /* the number of the last one, or 0 */
-	bool is_own;   /* That edit has made the version. */
-};
-
-/* Reads the edits of the viewer in @entry. It has none unless @shown includes it. */
-static int read_own_edits(const struct store_txn *txn, const char *folder,
-			  const struct history_viewer *viewer, const struct history *history,
-			  const struct history_entry *entry, const struct version_vector *shown,
-			  struct own_edits *ret)
+bool history_is_usable(const struct store_txn *txn, const struct cid *cid)
 {
-	struct version_vector vector = { 0 };
-	int r = read_vector(txn, folder, history, entry, &vector);
+	struct status_row status;
+	struct pin_row row;
 
-	*ret = (struct own_edits){ .last = 0 };
-	if (r == 0 && version_vector_covers(shown, &vector))
-		r = viewer->last_edit(viewer->arg, &vector, &ret->last);
-	ret->is_own = ret->last > 0 && version_vector_stamp(&vector).number == ret->last;
-	version_vector_deinit(&vector);
-	return r;
-}
-
-/* Finds the substitute for @shown among the versions that have the viewer's edit @wanted. Returns
- * -ENOENT if none qualifies. */
-static int find_with_edit(const struct store_txn *txn, const char *folder,
-			  const struct history_viewer *viewer, const struct history *history,
-			  const struct version_vector *shown, uint64_t wanted,
-			  const struct history_entry **ret)
-{
-	const struct history_entry *complete = NULL, *own = NULL;
-
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-		struct own_edits edits;
-		const int r = read_own_edits(txn, folder, viewer, history, entry, shown, &edits);
-
-		if (r < 0)
-			return r;
-		if (edits.last < wanted)
-			continue;
-		if (edits.is_own)
-			own = entry;
-		if (entry->copy != HISTORY_NO_COPY &&
-		    (!complete || is_stored_later(history, entry, complete)))
-			complete = entry;
-	}
-	*ret = complete ? complete : own;
-	return *ret ? 0 : -ENOENT;
-}
-
-int history_find_fallback(const struct store_txn *txn, const char *folder,
-			  const struct history_viewer *viewer, const struct resolved *resolved,
-			  const struct history_entry **ret)
-{
-	const struct history *history = &resolved->history;
-	const struct history_entry *best = history_last_complete(history);
-	struct version_vector shown = { 0 };
-	struct own_edits edits = { .last = 0 };
-	uint64_t wanted = 0;
-	int r;
-
-	if (!best || resolved->lacks_last_versions || !resolved->shown ||
-	    resolved->shown->copy != HISTORY_NO_COPY)
-		return -ENOENT;
-	r = read_vector(txn, folder, history, resolved->shown, &shown);
-	if (r == 0)
-		r = viewer->last_edit(viewer->arg, &shown, &wanted);
-	if (r == 0)
-		r = read_own_edits(txn, folder, viewer, history, best, &shown, &edits);
-	if (r == 0 && edits.last < wanted) /* Usually the last complete version lacks no edit. */
-		r = find_with_edit(txn, folder, viewer, history, &shown, wanted, &best);
-	version_vector_deinit(&shown);
-	if (r < 0)
-		return r;
-	if (best == resolved->shown)
-		return -ENOENT;
-	*ret = best;
-	return 0;
-}
-
-static bool is_awaited(const struct history_entry *entry)
-{
-	return entry->state == HISTORY_PRESENT && entry->copy != HISTORY_COMPLETE;
-}
-
-/* @vectors belong to the entries of @history. Of two complete versions with the same edits, only
- * the one that supersedes the other is needed. */
-static bool is_needed(const struct history *history, const struct version_vector *vectors,
-		      size_t last)
-{
-	bool is_included = false;
-
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if (i == last || !version_vector_covers(&vectors[i], &vectors[last]))
-			continue;
-		if (entry->copy == HISTORY_COMPLETE &&
-		    (entry->state != HISTORY_LAST_VERSION ||
-		     version_vector_supersedes(&vectors[i], &vectors[last])))
-			return false;
-		is_included |= is_awaited(entry);
-	}
-	return is_included;
-}
-
-int history_mark_needed(const struct store_txn *txn, const char *folder, struct history *history)
-{
-	struct version_vector *vectors;
-	bool awaits = false;
-	int r = 0;
-
-	for (size_t i = 0; i < history->n; i++)
-		awaits |= is_awaited(&history->entries[i]);
-	if (!awaits)
-		return 0;
-	vectors = calloc(history->n, sizeof(*vectors));
-	if (!vectors)
-		return -ENOMEM;
-	for (size_t i = 0; r == 0 && i < history->n; i++)
-		r = read_vector(txn, folder, history, &history->entries[i], &vectors[i]);
-	for (size_t i = 0; r == 0 && i < history->n; i++)
-		if (history->entries[i].state == HISTORY_LAST_VERSION)
-			history->entries[i].is_needed = is_needed(history, vectors, i);
-	for (size_t i = 0; i < history->n; i++)
-		version_vector_deinit(&vectors[i]);
-	free(vectors);
-	return r;
-}
-
-/* Returns whether @last, a version of a folder that is gone, may be the last copy of files that
- * were moved to another folder. It cannot be if a later version is complete, or was removed. */
-static bool is_moving(const struct history *history, const struct history_entry *last)
-{
-	if (last->removed || history->awaited_move == 0 || last->stored > history->awaited_move)
+	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0)
 		return false;
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if ((entry->removed || entry->copy == HISTORY_COMPLETE) &&
-		    is_stored_later(history, entry, last))
-			return false;
-	}
-	return true;
+	return status.status == STATUS_PINNED ||
+	       (status.status != STATUS_REMOTE && status.was_pinned && holes_is_usable(txn, cid));
 }
 
-/* Returns whether a later version than @last is complete, or its own CID has returned to the pinset
- * and is complete. */
-static bool has_complete_successor(const struct history *history, const struct history_entry *last)
-{
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
+/* ---- the order of entries ---- */
 
-		if (entry != last && entry->copy == HISTORY_COMPLETE &&
-		    ((is_version(entry) && is_stored_later(history, entry, last)) ||
-		     compare_cids(history, entry, last) == 0))
-			return true;
-	}
-	return false;
+static int compare_cids(const struct history *history, const struct history_entry *a,
+			const struct history_entry *b)
+{
+	return bytes_compare(history->cids.data + a->cid_at, a->cid_len,
+			     history->cids.data + b->cid_at, b->cid_len);
 }
 
-enum history_fate history_fate(const struct history *history, const struct history_entry *last)
+bool history_is_stored_later(const struct history *history, const struct history_entry *a,
+			     const struct history_entry *b)
 {
-	const struct history_entry *present = find_newest(history);
+	return a->stored != b->stored ? a->stored > b->stored : compare_cids(history, a, b) < 0;
+}
 
-	assert(last->state == HISTORY_LAST_VERSION);
-	if (!present || present->suffixed)
-		return is_moving(history, last) ? HISTORY_KEEP : HISTORY_UNPIN;
-	if (!last->is_needed &&
-	    (present->copy == HISTORY_COMPLETE || has_complete_successor(history, last)))
-		return HISTORY_UNPIN;
-	return present->remote ? HISTORY_HAND_OVER : HISTORY_KEEP;
+int history_compare_present(const struct history *history, const struct history_entry *a,
+			    const struct history_entry *b)
+{
+	if (a->timestamp != b->timestamp)
+		return a->timestamp > b->timestamp ? -1 : 1;
+	return compare_cids(history, a, b);
 }
 
 /* ---- which pin has the name ---- */
@@ -430,8 +221,8 @@ void resolved_deinit(struct resolved *resolved)
 
 static int compare_present_pointers(const void *a, const void *b, void *history)
 {
-	return compare_present(history, *(const struct history_entry *const *)a,
-			       *(const struct history_entry *const *)b);
+	return history_compare_present(history, *(const struct history_entry *const *)a,
+				       *(const struct history_entry *const *)b);
 }
 
 /* Fills @resolved->present, and allocates room for as many heads. */
@@ -465,8 +256,16 @@ static bool is_superseded(const struct version_vector *vectors, size_t n,
 	return false;
 }
 
+static bool is_lost(const struct store_txn *txn, const struct cid *root)
+{
+	struct hole_facts facts;
+
+	return holes_find(txn, root, &facts) == 0 && facts.is_lost;
+}
+
 /* Fills @resolved->heads. @vectors belong to the first @n present pins. */
-static int list_heads(struct resolved *resolved, const struct version_vector *vectors, size_t n,
+static int list_heads(const struct store_txn *txn, struct resolved *resolved,
+		      const struct version_vector *vectors, size_t n,
 		      const struct history_viewer *viewer)
 {
 	const struct history_entry **heads = resolved->heads;
@@ -483,7 +282,7 @@ static int list_heads(struct resolved *resolved, const struct version_vector *ve
 		if (i >= n || (resolved->n_heads == 0 && version_vector_is_empty(&vectors[i])))
 			prefers_own = false;
 		heads[resolved->n_heads++] = entry;
-		if (prefers_own && !entry->suffixed)
+		if (prefers_own && !entry->suffixed && !is_lost(txn, &vectors[i].cid))
 			r = viewer->last_edit(viewer->arg, &vectors[i], &edit);
 		if (r < 0)
 			return r;
@@ -506,14 +305,15 @@ static int find_heads(const struct store_txn *txn, const char *folder,
 	int r = 0;
 
 	if (n < 2) /* A single pin is a head, whatever its version vector is. */
-		return list_heads(resolved, NULL, 0, NULL);
+		return list_heads(txn, resolved, NULL, 0, NULL);
 	vectors = calloc(n, sizeof(*vectors));
 	if (!vectors)
 		return -ENOMEM;
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = read_vector(txn, folder, &resolved->history, resolved->present[i], &vectors[i]);
+		r = history_read_vector(txn, folder, &resolved->history, resolved->present[i],
+					&vectors[i]);
 	if (r == 0)
-		r = list_heads(resolved, vectors, n, viewer);
+		r = list_heads(txn, resolved, vectors, n, viewer);
 	for (size_t i = 0; i < n; i++)
 		version_vector_deinit(&vectors[i]);
 	free(vectors);

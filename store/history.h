@@ -13,8 +13,8 @@
  * 1. Peer A pins a new version.
  * 2. A leaves the cluster before any other peer has copied the new version.
  * 3. The earlier versions expire, and the other peers unpin them.
- * So each complete version that leaves the pinset becomes a last version, until history_fate allows
- * unpinning it.
+ * So each version of which this peer has a whole or partial copy becomes a last version when it
+ * leaves the pinset, until last_versions.h allows unpinning it.
  *
  * history_resolve is the only rule for which of several pins has the name.
  *
@@ -48,7 +48,7 @@ enum history_copy {
 	/* Kubo probably has the content. Kubo had pinned all of it, but then the pin was changed,
 	 * for example renamed. Since that change, the pin either waits for this peer to pin it in
 	 * Kubo again, or is allocated only to other peers. A copy that has failed a check has this
-	 * value too while Kubo pins it, since most of it is intact. */
+	 * value too while Kubo pins it, since most of it is intact, and so has a usable one. */
 	HISTORY_PROBABLE,
 	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,
@@ -80,12 +80,9 @@ struct history_entry {
 	 * unrelated content. The peer prevents that by setting this flag on the next pin.
 	 */
 	bool suffixed;
-	bool made;    /* the pin was created through files/, not by another program */
-	bool removed; /* this was the folder's last version when a user removed the folder */
-	bool remote;  /* the pin is allocated only to other peers */
-	/* For a last version, after history_mark_needed: a present version that is not complete
-	 * includes this one, and no complete version does. */
-	bool is_needed;
+	bool made;       /* the pin was created through files/, not by another program */
+	bool removed;    /* this was the folder's last version when a user removed the folder */
+	bool remote;     /* the pin is allocated only to other peers */
 	int64_t untimed; /* see version_info.untimed */
 	uint64_t serial; /* the pin's row in the store; 0 if the entry was not read from a row */
 	uint16_t cid_len;
@@ -97,19 +94,6 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
-	/*
-	 * Input for history_fate, set by the caller.
-	 *
-	 * Suppose that a user moves files from folder A to folder B. The move is "awaited" until
-	 * the local Kubo has fetched the new version of B. Meanwhile, this peer's only copy of
-	 * those files may be in a last version of A that was stored before the move.
-	 *
-	 * The value covers the moves between all folders, so it is the same for every history:
-	 * - the time at which the latest awaited move was made, in Unix seconds;
-	 * - 0 if no move is awaited;
-	 * - INT64_MAX if the caller does not know yet.
-	 */
-	int64_t awaited_move;
 };
 
 /* Frees the entries and leaves an empty history. */
@@ -140,6 +124,24 @@ void history_cid(const struct history *history, const struct history_entry *entr
  * always HISTORY_NO_COPY unless @pin is a recursive pin of type PIN_TYPE_DATA. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status);
 
+/* Returns whether the pin @cid has a whole or usable copy here (holes.h), so that work can build on
+ * it. A copy that is only being handed over does not count. */
+bool history_is_usable(const struct store_txn *txn, const struct cid *cid);
+
+/* Reads the version vector of @entry, which belongs to the @history of @folder. The vector is empty
+ * if the version has no stamps, or cannot be decoded. Returns 0 or -ENOMEM. */
+int history_read_vector(const struct store_txn *txn, const char *folder,
+			const struct history *history, const struct history_entry *entry,
+			struct version_vector *ret);
+
+/* Returns whether @a was first stored after @b. The lowest CID wins a tie. */
+bool history_is_stored_later(const struct history *history, const struct history_entry *a,
+			     const struct history_entry *b);
+
+/* Orders present pins by their timestamps, newest first. The lowest CID wins a tie. */
+int history_compare_present(const struct history *history, const struct history_entry *a,
+			    const struct history_entry *b);
+
 /* ---- which pin has the name ---- */
 
 /* The peer whose files/ shows a name. */
@@ -159,7 +161,7 @@ struct resolved {
 	size_t n_present;
 	/* The present pins that no other one supersedes, in the same order. One exception lets
 	 * programs see what they have written: if the first head has stamps, the unsuffixed head
-	 * with the viewer's last edit precedes it. */
+	 * with the viewer's last edit precedes it, unless its root is lost. */
 	const struct history_entry **heads;
 	size_t n_heads;
 	/* The pin that has the plain name: the first head, or NULL if there is none or if that head
@@ -187,59 +189,3 @@ int history_resolve_name(const struct store_txn *txn, const char *name, size_t n
 
 /* Frees the contents of @resolved, and leaves an empty result. */
 void resolved_deinit(struct resolved *resolved);
-
-/* ---- the last complete version ---- */
-
-/*
- * Returns the latest version that the local Kubo has (HISTORY_PROBABLE or HISTORY_COMPLETE), or
- * NULL. If the folder was removed and then created again, versions from before the removal are not
- * considered.
- */
-const struct history_entry *history_last_complete(const struct history *history);
-
-/*
- * Finds the version that files/ can show instead of @resolved->shown, while that one cannot be
- * fetched. @resolved is the result of history_resolve for @folder and @viewer.
- *
- * This substitute is history_last_complete. But a peer never shows less than it has saved, so the
- * substitute must have the last edit of @viewer that the shown version includes. It is the latest
- * such version that Kubo has, or else the one that this edit has made, even if that is incomplete.
- *
- * Returns 0, -errno, or -ENOENT in these cases:
- * - No pin has the plain name.
- * - Kubo has the shown version, so no substitute is needed.
- * - No other version could be the substitute.
- */
-int history_find_fallback(const struct store_txn *txn, const char *folder,
-			  const struct history_viewer *viewer, const struct resolved *resolved,
-			  const struct history_entry **ret);
-
-/* Sets history_entry.is_needed in the last versions of @history, which belongs to @folder. Returns
- * 0 or -errno. */
-int history_mark_needed(const struct store_txn *txn, const char *folder, struct history *history);
-
-/* What to do with a version that has left the pinset, but is still pinned in Kubo. */
-enum history_fate {
-	/* Keep the version, because it may be the last complete one. */
-	HISTORY_KEEP,
-	/* The present version is allocated only to other peers. Unpin the last version once those
-	 * peers have the present one. */
-	HISTORY_HAND_OVER,
-	/* Unpin the version, because it is no longer needed. */
-	HISTORY_UNPIN,
-};
-
-/*
- * Returns whether to keep or unpin @last, an entry of @history in the state HISTORY_LAST_VERSION.
- * The present version is the newest one. The folder is "gone" if there is no present version, or if
- * that version is listed only as NAME~CID. The first matching rule decides:
- * 1. The folder is gone, but @last may be the only copy of files that were moved to another folder,
- *    as described at history.awaited_move: HISTORY_KEEP.
- * 2. The folder is gone: HISTORY_UNPIN.
- * 3. The present version is complete, or another complete version was stored after @last or has
- *    the same CID: HISTORY_UNPIN. This does not apply if @last is_needed, as one side of a merge
- *    that cannot be fetched.
- * 4. The present version is allocated only to other peers: HISTORY_HAND_OVER.
- * 5. Otherwise: HISTORY_KEEP.
- */
-enum history_fate history_fate(const struct history *history, const struct history_entry *last);

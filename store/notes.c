@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "store/history.h"
+#include "store/holes.h"
 #include "store/internal.h"
 #include "types/hash.h"
 #include "types/version_info.h"
@@ -139,8 +140,9 @@ int notes_next(const struct store_txn *txn, enum note_kind kind, const char *fol
 	return get(txn, kind, next.key, ret);
 }
 
-int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
-		      struct version_vector *ret)
+/* Returns -ENODATA if the note has no vector. */
+static int read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
+		       struct version_vector *ret)
 {
 	struct note note = { .kind = NOTE_LAST_VERSION };
 	uint8_t bytes[NOTE_KEY_BYTES];
@@ -158,9 +160,32 @@ int notes_read_vector(const struct store_txn *txn, const char *folder, const str
 		return r;
 	memcpy(&head, val.mv_data, sizeof(head));
 	if (head.vector_len == 0)
-		return -ENOENT;
+		return -ENODATA;
 	return version_vector_decode((const uint8_t *)val.mv_data + val.mv_size - head.vector_len,
 				     head.vector_len, ret);
+}
+
+int notes_derive_vector(const char *folder, const struct cid *cid, struct version_vector *ret)
+{
+	char shown[NAME_FOLDER_MAX + 1], name[VERSION_VECTOR_NAME_MAX + 1];
+
+	name_shown(folder, strlen(folder), shown);
+	return version_vector_of_origin(cid, name, name_of_shown(shown, name), ret);
+}
+
+int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
+		      struct version_vector *ret)
+{
+	struct note note;
+	int r = read_vector(txn, folder, cid, ret);
+
+	if (r != -ENOENT)
+		return r == -ENODATA ? -ENOENT : r;
+	r = notes_find_last_version(txn, cid, &note);
+	if (r < 0)
+		return r;
+	r = read_vector(txn, note.folder, cid, ret);
+	return r == -ENODATA ? notes_derive_vector(note.folder, cid, ret) : r;
 }
 
 /* Appends the value of a note. */
@@ -310,6 +335,16 @@ static int format_last_version(const struct pin *pin, const struct version_info 
 	return r < 0 ? r : 1;
 }
 
+/* Even a copy that is not usable can be the only one with some files. */
+static bool has_part(const struct store_txn *txn, const struct pin *pin,
+		     const struct status_row *status)
+{
+	struct partial_copy copy;
+
+	return status->status != STATUS_REMOTE && pin->max_depth == PIN_DEPTH_RECURSIVE &&
+	       holes_get_copy(txn, &pin->cid, &copy) == 0 && copy.has_root;
+}
+
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret)
 {
 	enum history_copy copy;
@@ -327,7 +362,7 @@ int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct b
 	if (r == 0) {
 		version_info_read(&pin, &version);
 		copy = history_copy_of(&pin, &status);
-		if (pin.name.n > 0 && copy != HISTORY_NO_COPY &&
+		if (pin.name.n > 0 && (copy != HISTORY_NO_COPY || has_part(txn, &pin, &status)) &&
 		    (version_is_made(&version) || version_is_earlier(&version)))
 			r = format_last_version(&pin, &version, copy, ret);
 	}

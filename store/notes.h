@@ -34,7 +34,8 @@ struct note {
 	int64_t stored;
 	/* Used only in a NOTE_LAST_VERSION. True if the version had the status "pinned" when it
 	 * left the pinset, which means that Kubo has all its content. If false, Kubo probably has
-	 * the content, but has not confirmed that since the pin last changed. */
+	 * the content, but has not confirmed that since the pin last changed, or the copy is
+	 * partial. */
 	bool verified;
 	/* True if this was the folder's last version when a user removed the folder. */
 	bool removed;
@@ -64,9 +65,15 @@ int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, 
  *
  * The vector is stored with the version's NOTE_LAST_VERSION, although struct note has no field for
  * it. Returns 0, or -ENOENT if there is no such note or the version had no vector.
+ *
+ * A folder can show a last version that has its former name. If only such a note exists, the result
+ * is its vector, or that of an origin with the former name.
  */
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		      struct version_vector *ret);
+
+/* Calls version_vector_of_origin for the escaped name @folder. Returns 0 or -ENOMEM. */
+int notes_derive_vector(const char *folder, const struct cid *cid, struct version_vector *ret);
 
 /* Stores @note, replacing any note with the same kind, name and CID. Returns 0 or -errno. */
 int notes_put(struct store_txn *txn, const struct note *note);
@@ -86,8 +93,8 @@ int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /*
  * Decides whether the pin @row must remain pinned in Kubo after leaving the pinset. The pin must
- * remain if it is a version of a folder, and history_copy_of says that the local Kubo has, or
- * probably has, its content.
+ * remain if it is a version of a folder, and the local Kubo probably has its content, or a partial
+ * copy with its root.
  *
  * If the pin must remain, appends an encoded NOTE_LAST_VERSION to @ret and returns 1. Returns 0 if
  * the pin may be unpinned, or -errno.

@@ -68,11 +68,13 @@ is cut short.
 
 ## When the present version cannot be fetched
 
-A holder keeps its complete version of a name until it has a later complete one,
-even beyond its expiry. It shows this version while the writer of the present
-one is down, and for 5 minutes after a block has failed to arrive within 10 s.
-If the present version is a merge, the peer keeps all sides that it has, and
-shows the one with its own changes.
+A holder keeps its version of a folder, even beyond its expiry, until it has a
+later one in which nothing further is missing. It shows this version while the
+writer of the present one is down, and for 5 minutes after a fetch has failed or
+taken 10 s. If the present version is a merge, the peer keeps all sides that it
+has, and shows the one with its own changes. Once the present version has been
+complete here, or lacks only content that is no longer awaited, it is always
+shown.
 
 In a folder with stamps, a peer never falls back to a version that lacks a
 change which it has saved. It shows an incomplete version instead, whose missing
@@ -85,8 +87,10 @@ seen. It stays as an earlier version.
 
 A copy that is kept beyond its expiry is listed in _ipfs/kept_. It also ends
 when the name is removed, or when you write its CID to _ipfs/release_. After
-*mv*, it stays until the peer has the content at the new place, but is not shown
-there.
+*mv* or an import, it stays until the peer has the content at the new place. A
+folder with stamps shows it under its new name too. If it stays because content
+is lost, _health/problems_ has a command that makes it readable. Copy what you
+need before you remove the damaged files, because that ends the kept copy.
 
 ## Content of other programs
 

@@ -9,6 +9,7 @@
 #include "folders/copies/last_copy.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,9 +18,10 @@
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "folders/internal.h"
+#include "folders/merging/splits.h"
 #include "folders/versions/sweep.h"
 #include "store/checks.h"
-#include "store/history.h"
+#include "store/last_versions.h"
 #include "store/notes.h"
 #include "types/hash.h"
 #include "util/clock.h"
@@ -31,6 +33,7 @@
 #define NOTES_AT_ONCE 256
 #define ROWS_AT_ONCE 4096 /* the most pins of histories that one step reads */
 #define ASK_MS 3000       /* the least time between two questions to the holders */
+#define REPORTED_MAX 20   /* Further kept versions are reported when these are released. */
 
 /* A note whose version may be unpinned. */
 struct ending {
@@ -42,50 +45,45 @@ struct last_copy {
 	struct folders *folders;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
-	int64_t awaited_move; /* sweep_awaited_move at the start of the step */
+	struct last_context context; /* It has the awaited move at the start of the step. */
 	bool running, again;
 	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
 	size_t n;
 	struct confirms questions;
 	struct confirm_times times;
 	struct tracker_batch batch;
+	/* The problems of the notes before @place, and those of the last round over all notes.
+	 * folders.lock protects the latter. */
+	struct problems found, reported;
 };
 
 /* Caches the history of the last name, because consecutive notes often have the same name. */
 struct reading {
-	struct resolved resolved;
+	struct history history;
 	char folder[NAME_FOLDER_MAX + 1];
 	size_t rows;
-	int64_t awaited_move;
+	const struct last_context *context;
 };
 
-static int read_fate(const struct store_txn *txn, const struct note *note, struct reading *reading,
-		     enum history_fate *ret)
+static int read_verdict(const struct store_txn *txn, const struct note *note,
+			struct reading *reading, struct last_verdict *ret)
 {
-	struct history *history = &reading->resolved.history;
-	struct cid cid;
-
 	if (strcmp(reading->folder, note->folder) != 0) {
-		int r = history_resolve(txn, note->folder, NULL, &reading->resolved);
+		const int r = history_read(txn, note->folder, &reading->history);
 
-		if (r == 0)
-			r = history_mark_needed(txn, note->folder, history);
 		if (r < 0) {
 			reading->folder[0] = '\0';
 			return r;
 		}
 		strcpy(reading->folder, note->folder);
-		reading->rows += history->n;
-		history->awaited_move = reading->awaited_move;
+		reading->rows += reading->history.n;
 	}
-	for (size_t i = history->n; i-- > 0 && history->entries[i].state == HISTORY_LAST_VERSION;) {
-		history_cid(history, &history->entries[i], &cid);
-		if (cid_equal(&cid, &note->cid)) {
-			*ret = history_fate(history, &history->entries[i]);
-			return 0;
-		}
-	}
-	return -ENOENT;
+	return last_versions_judge(txn, note, &reading->history, reading->context, ret);
+}
+
+static int list_relatives(void *folders, const struct version_vector *vector, struct buf *ret)
+{
+	return splits_list_relatives(folders, vector, ret);
 }
 
 /* While an import is applied, or names are being indexed, a name can seem to be gone. */
@@ -98,35 +96,32 @@ static bool has_all_names(const struct store_txn *txn)
 
 /* ---- writer's thread ---- */
 
-static bool is_handed_over(const struct ending *ending, const struct resolved *resolved)
+static bool is_handed_over(const struct ending *ending, const struct cid *present)
 {
 	const struct confirm *question = ending->question;
-	struct cid present;
 
-	if (!question || question->pinned < question->needed)
-		return false;
-	history_cid(&resolved->history, resolved->present[0], &present);
-	return cid_equal(&present, &question->cid);
+	return question && question->pinned >= question->needed &&
+	       cid_equal(present, &question->cid);
 }
 
 static int end_notes(struct store_txn *txn, struct tracker_batch *batch)
 {
 	const struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
-	struct reading reading = { .awaited_move = last_copy->awaited_move };
-	enum history_fate fate;
+	struct reading reading = { .context = &last_copy->context };
+	struct last_verdict verdict;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < last_copy->n && has_all_names(txn); i++) {
 		const struct ending *ending = &last_copy->endings[i];
 
-		r = read_fate(txn, &ending->note, &reading, &fate);
+		r = read_verdict(txn, &ending->note, &reading, &verdict);
 		if (r == 0 &&
-		    (fate == HISTORY_UNPIN ||
-		     (fate == HISTORY_HAND_OVER && is_handed_over(ending, &reading.resolved))))
+		    (verdict.fate == LAST_UNPIN ||
+		     (verdict.fate == LAST_HAND_OVER && is_handed_over(ending, &verdict.present))))
 			r = notes_unpin(txn, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
 		r = r == -ENOENT ? 0 : r; /* A user has released the version meanwhile. */
 	}
-	resolved_deinit(&reading.resolved);
+	history_deinit(&reading.history);
 	return r;
 }
 
@@ -178,21 +173,19 @@ static void on_answered(void *arg)
 /* Adds the question whether the holders have the present version, unless the previous note has
  * added it. Returns NULL if it cannot be asked in this step. */
 static struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
-				    const struct resolved *resolved)
+				    const struct cid *present)
 {
 	struct confirms *questions = &last_copy->questions;
 	struct confirm *question = NULL;
-	struct cid cid;
 	struct pin pin;
 
-	history_cid(&resolved->history, resolved->present[0], &cid);
-	if (questions->n > 0 && cid_equal(&questions->v[questions->n - 1].cid, &cid))
+	if (questions->n > 0 && cid_equal(&questions->v[questions->n - 1].cid, present))
 		return &questions->v[questions->n - 1];
 	if (!last_copy->folders->cluster->rpc || questions->n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
 	pin_init(&pin);
-	if (pinset_read(txn, &cid, &pin, NULL) == 0)
+	if (pinset_read(txn, present, &pin, NULL) == 0)
 		question = confirms_add_pin(questions, last_copy->folders->cluster, &pin);
 	pin_deinit(&pin);
 	return question;
@@ -234,10 +227,42 @@ static void spare_bases(struct last_copy *last_copy)
 	buf_deinit(&bases);
 }
 
+/* Reports the version of @note if the wait for @present, or for a move, has ended with a hole.
+ * After damage, its own check comes first, since that may find the same hole. */
+static void report_if_lasting(struct last_copy *last_copy, const struct store_txn *txn,
+			      const struct note *note, const struct cid *present)
+{
+	char name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1], new_name[sizeof("kept-abcd1234")];
+	struct check_record record;
+	size_t n;
+
+	checks_get(txn, &note->cid, &record);
+	if (last_copy->found.n == REPORTED_MAX || record.damaged_ns != 0 ||
+	    (cid_defined(present) ? !last_versions_sum_up_holes(txn, present).has_accepted
+				  : note->stored > sweep_failed_move(last_copy->folders)))
+		return;
+	name_shown(note->folder, strlen(note->folder), name);
+	n = cid_format(&note->cid, cid);
+	snprintf(new_name, sizeof(new_name), "kept-%.8s", cid + (n > 8 ? n - 8 : 0));
+	problems_add(&last_copy->found, PROBLEM_VERSION_KEPT, fact_text("name", name),
+		     fact_time("time", clock_ns_of(note->stored, 0)), fact_text("cid", cid),
+		     fact_text("new_name", new_name));
+}
+
+static void end_round(struct last_copy *last_copy)
+{
+	last_copy->place = (struct note_place){ 0 };
+	pthread_mutex_lock(&last_copy->folders->lock);
+	problems_deinit(&last_copy->reported);
+	last_copy->reported = last_copy->found;
+	pthread_mutex_unlock(&last_copy->folders->lock);
+	last_copy->found = (struct problems){ .n = 0 };
+}
+
 static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 {
-	struct reading reading = { .awaited_move = last_copy->awaited_move };
-	enum history_fate fate;
+	struct reading reading = { .context = &last_copy->context };
+	struct last_verdict verdict;
 	struct note note;
 	int r = 0;
 
@@ -245,12 +270,16 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	       (r = notes_next(txn, NOTE_LAST_VERSION, NULL, &last_copy->place, &note)) == 0) {
 		struct confirm *question;
 
-		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
+		if (read_verdict(txn, &note, &reading, &verdict) < 0)
 			continue;
-		question = fate == HISTORY_HAND_OVER
-			       ? add_question(last_copy, txn, &reading.resolved)
+		if (verdict.fate == LAST_KEEP) {
+			report_if_lasting(last_copy, txn, &note, &verdict.present);
+			continue;
+		}
+		question = verdict.fate == LAST_HAND_OVER
+			       ? add_question(last_copy, txn, &verdict.present)
 			       : NULL;
-		if (fate == HISTORY_HAND_OVER && !question)
+		if (verdict.fate == LAST_HAND_OVER && !question)
 			continue;
 		if (question)
 			require_check(last_copy->folders->cluster, txn, &note, question);
@@ -261,8 +290,8 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	}
 	last_copy->again = r == 0;
 	if (r == -ENOENT)
-		last_copy->place = (struct note_place){ 0 };
-	resolved_deinit(&reading.resolved);
+		end_round(last_copy);
+	history_deinit(&reading.history);
 }
 
 void last_copy_tick(struct folders *folders)
@@ -275,7 +304,7 @@ void last_copy_tick(struct folders *folders)
 	if (last_copy->running || !cluster->tracker || cluster->closing ||
 	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	last_copy->awaited_move = sweep_awaited_move(folders);
+	last_copy->context.awaited_move = sweep_awaited_move(folders);
 	if (has_all_names(txn))
 		collect(last_copy, txn);
 	store_read_end(txn);
@@ -298,12 +327,21 @@ void last_copy_tick(struct folders *folders)
 		on_answered(last_copy);
 }
 
+void last_copy_problems(struct folders *folders, struct problems *problems)
+{
+	pthread_mutex_lock(&folders->lock);
+	problems_append(problems, &folders->last_copy->reported);
+	pthread_mutex_unlock(&folders->lock);
+}
+
 int last_copy_new(struct folders *folders)
 {
 	folders->last_copy = calloc(1, sizeof(*folders->last_copy));
 	if (!folders->last_copy)
 		return -ENOMEM;
 	folders->last_copy->folders = folders;
+	folders->last_copy->context =
+	    (struct last_context){ .list_relatives = list_relatives, .arg = folders };
 	folders->last_copy->questions.times = &folders->last_copy->times;
 	folders->last_copy->started_ms = clock_mono_ms();
 	return 0;
@@ -311,5 +349,9 @@ int last_copy_new(struct folders *folders)
 
 void last_copy_free(struct folders *folders)
 {
+	if (!folders->last_copy)
+		return;
+	problems_deinit(&folders->last_copy->found);
+	problems_deinit(&folders->last_copy->reported);
 	free(folders->last_copy);
 }

@@ -3,14 +3,15 @@
  * this peer's last complete copy of the folder. So it stays pinned in Kubo, and the store records
  * it as a "last version". This module queues the unpin when the version is no longer needed.
  * Usually that happens at once, because this peer has a later complete version. The exact rules are
- * in store/history.h (history_fate).
+ * in store/last_versions.h.
  *
- * Private to folders/. All functions run on the loop's thread. struct folders owns the module's
- * state.
+ * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
+ * folders owns the module's state.
  */
 #pragma once
 
 struct folders;
+struct problems;
 
 /* Allocates folders.last_copy, the state of this module. Returns 0 or -ENOMEM. */
 int last_copy_new(struct folders *folders);
@@ -21,3 +22,7 @@ void last_copy_free(struct folders *folders);
 /* Checks the next batch of last versions, and queues unpins for those that are no longer needed.
  * Called each second, and after a pin was removed. */
 void last_copy_tick(struct folders *folders);
+
+/* Reports the last versions that stay because a later one has lasting holes. Any thread may call
+ * it. */
+void last_copy_problems(struct folders *folders, struct problems *problems);

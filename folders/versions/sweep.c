@@ -23,7 +23,8 @@
 #include "folders/versions/record_scan.h"
 #include "folders/versions/removed_names.h"
 #include "folders/versions/versions.h"
-#include "store/history.h"
+#include "store/holes.h"
+#include "store/last_versions.h"
 #include "store/pinset.h"
 #include "util/array.h"
 #include "util/clock.h"
@@ -42,6 +43,13 @@
 #define CHANGES_AT_ONCE 256
 /* How long this peer waits for each member whose turn comes first (see is_own_turn). */
 #define TURN_S 3
+/* A version that arrives over this long after it was stored may come from an import. */
+#define PROMPT_S 2
+
+/* The results for sweep_awaited_move and sweep_failed_move. */
+struct moves {
+	int64_t awaited, failed;
+};
 
 /* The input and the result of one pass. The loop does not touch it while the thread pool runs the
  * pass. */
@@ -53,7 +61,7 @@ struct pass {
 	struct buf serials;
 	struct retention_entry *entries; /* the @n earlier versions */
 	size_t n;
-	int64_t awaited_move;            /* see struct history */
+	struct moves moves;
 	uint64_t present_bytes, lacking; /* see struct eviction_survey */
 	struct dismissals dismissals;
 	struct removed_names removed;
@@ -77,7 +85,7 @@ struct sweep {
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	/* The earliest time for any further pass, and the time of the next periodic one. */
 	int64_t rest_until_ms, next_pass_ms;
-	int64_t awaited_move;  /* the result of the last pass */
+	struct moves moves;    /* the result of the last pass */
 	bool has_records;      /* the last pass has found a record */
 	bool reports_vanished; /* the last pass has reported vanished folders */
 	int failure;           /* the error of the last request, which is logged once */
@@ -163,10 +171,42 @@ static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t
 	if (status_failure(status) == FAULT_NO_ROOM)
 		pass->lacking = serial;
 	if (!pass->rules.keeps_records || pin->name.n == 0 ||
-	    history_copy_of(pin, status) != HISTORY_COMPLETE ||
+	    history_copy_of(pin, status) == HISTORY_NO_COPY ||
+	    (status->status != STATUS_PINNED &&
+	     (status->status != STATUS_PIN_ERROR || !holes_is_usable(txn, &pin->cid))) ||
 	    records_of_cid(txn, &pin->cid).is_open)
 		return 0;
 	return buf_append(&pass->records.opening, &serial, sizeof(serial));
+}
+
+/* Notes the last move into the present version @cid, which this peer does not have whole. The
+ * pinset does not tell which pins an import has brought back, so any late arrival counts. Damage
+ * after the fetch makes no move awaited. */
+static void note_move(struct moves *moves, const struct store_txn *txn, const struct cid *cid,
+		      const struct version_info *info, const struct status_row *status,
+		      int64_t arrived)
+{
+	const struct hole_summary holes = last_versions_sum_up_holes(txn, cid);
+	const bool is_late = version_is_made(info) && arrived - PROMPT_S > info->stored &&
+			     (!status->was_pinned || holes.has_unfetched);
+	const int64_t moved = is_late && arrived > info->borrowed ? arrived : info->borrowed;
+
+	if (!holes.has_unfetched && holes_is_usable(txn, cid))
+		return;
+	if (moved > moves->awaited)
+		moves->awaited = moved;
+	if (moved > moves->failed && holes.has_accepted)
+		moves->failed = moved;
+}
+
+static bool takes_space(const struct store_txn *txn, const struct pin *pin,
+			const struct status_row *status)
+{
+	struct partial_copy copy;
+
+	return history_copy_of(pin, status) != HISTORY_NO_COPY ||
+	       (status->status == STATUS_PIN_ERROR && holes_get_copy(txn, &pin->cid, &copy) == 0 &&
+		copy.has_root);
 }
 
 static int add_entry(struct pass *pass, const struct retention_entry *entry)
@@ -196,8 +236,12 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 		return r == -ENOMEM ? r : 0;
 	version_info_read(pin, &entry.info);
 	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
-	    entry.info.borrowed > pass->awaited_move)
-		pass->awaited_move = entry.info.borrowed;
+	    !version_is_earlier(&entry.info))
+		note_move(&pass->moves, txn, &pin->cid, &entry.info, &status,
+			  row.changed_ns / NS_PER_S);
+	r = vanished_note_pin(&pass->records.vanished, pin);
+	if (r < 0)
+		return r;
 	/* If "replaced" is not a time, a user has set that key and the expiry. */
 	if (entry.info.replaced == 0) {
 		r = note_present(pass, txn, serial, pin, &entry.info, &status);
@@ -207,7 +251,7 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	entry.recorded = record_scan_tier(&pass->records, entry.cid_hash);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
-	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
+	entry.is_here = takes_space(txn, pin, &status);
 	r = add_entry(pass, &entry);
 	if (r == 0)
 		r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
@@ -467,7 +511,9 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	problems_deinit(&sweep->removal_problems);
 	removed_names_report(&pass->removed, &sweep->removal_problems);
 	vanished_report(&pass->records.vanished, folders->versions_days, &sweep->removal_problems);
-	sweep->reports_vanished = problems_find(&sweep->removal_problems, PROBLEM_FOLDERS_VANISHED);
+	sweep->reports_vanished =
+	    problems_find(&sweep->removal_problems, PROBLEM_FOLDERS_VANISHED) ||
+	    problems_find(&sweep->removal_problems, PROBLEM_VERSION_NOT_RETURNED);
 	sweep->search_due |= sweep->removal_problems.status < 0;
 	pthread_mutex_unlock(&folders->lock);
 	if (folders->cluster->opt.offline || folders->cluster->opt.config->follower_mode)
@@ -490,13 +536,13 @@ static void pass_done(uv_work_t *work, int cancelled)
 	sweep->n_running--;
 	sweep->rest_until_ms =
 	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
-	if (pass->awaited_move > 0)
+	if (pass->moves.awaited > 0)
 		sweep->next_pass_ms = now_ms + RETRY_MS;
 	else
 		sweep->next_pass_ms = pass->n > 0 || pass->records.n_closed > 0
 					  ? now_ms + PASS_INTERVAL_MS
 					  : INT64_MAX;
-	sweep->awaited_move = pass->awaited_move;
+	sweep->moves = pass->moves;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
 		pass->status = splits_restart(sweep->folders, &pass->serials);
 	if (cancelled || pass->status < 0) {
@@ -595,9 +641,15 @@ int64_t sweep_awaited_move(const struct folders *folders)
 {
 	const struct sweep *sweep = folders->sweep;
 
-	return sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0
+	return sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
+		       sweep->invalidations != folders->cluster->invalidations
 		   ? INT64_MAX
-		   : sweep->awaited_move;
+		   : sweep->moves.awaited;
+}
+
+int64_t sweep_failed_move(const struct folders *folders)
+{
+	return folders->sweep->moves.failed;
 }
 
 void sweep_note_new_version(struct folders *folders)

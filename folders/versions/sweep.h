@@ -45,12 +45,15 @@ void sweep_note_new_version(struct folders *folders);
 /*
  * Tells the caller whether old versions may still be needed because of a move between folders.
  * After `mv files/a/x files/b/`, this peer has to fetch the new version of files/b. Until then, an
- * old version of files/a may be its only copy of x. Returns:
+ * old version of files/a may be its only copy of x. An import counts as a move. Returns:
  * - the Unix time of the latest move whose destination folder this peer has yet to fetch;
  * - 0 if there is no such move;
  * - INT64_MAX if the answer is not known, because a pass has yet to read the changed pins.
  */
 int64_t sweep_awaited_move(const struct folders *folders);
+
+/* Returns the time of the latest awaited move whose destination has an accepted hole, or 0. */
+int64_t sweep_failed_move(const struct folders *folders);
 
 /* ---- any thread ---- */
 

@@ -1,20 +1,41 @@
 /* Scenarios in which a holder has to keep a version, because its successor lacks content. */
+#include <string.h>
+
+#include "tests/sim/world/items.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 
-static void a_reset_keeps_what_no_other_machine_has_yet(void)
+/* Expects that health/problems has @words, or that it lacks them. */
+static void expect_report(struct machine *machine, const char *words, bool is_expected)
 {
-	int hotel;
+	struct buf problems = BUF_INIT(0);
 
+	need(files_check_health(machine, &problems) >= 0);
+	if ((strstr((char *)problems.data, words) != NULL) != is_expected)
+		wrong("%s should %s \"%s\", but reports: %s", machine->name,
+		      is_expected ? "report" : "not report", words, (char *)problems.data);
+	buf_deinit(&problems);
+}
+
+static void a_reset_names_what_no_other_machine_has_yet(void)
+{
 	share_a_folder(2);
+	save(bob, "work/report.txt");
+	settle();
 	stop(alice);
-	hotel = save(bob, "trip/hotel.txt");
+	save(bob, "trip/hotel.txt");
+	save(bob, "new/idea.txt");
 	wait_for(MINUTE);
 	reset_state(bob);
 	start(alice);
 	wait_for(2 * MINUTE);
-	expect_within(MINUTE, bob, "trip/hotel.txt", hotel);
+	expect_report(bob, "files/trip had a version", true);
+	expect_report(bob, "files/new had a version", true);
+	expect_report(bob, "files/work", false);
+	need(files_dismiss(bob, "version_not_returned") == 0);
+	wait_for(2 * MINUTE);
+	expect_report(bob, "had a version", false);
 }
 
 static void an_old_dump_does_not_destroy_a_folder_that_was_renamed_since(void)
@@ -73,11 +94,9 @@ static void a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder(voi
 }
 
 const struct scenario last_version_scenarios[] = {
-	KNOWN_FAULT(a_reset_keeps_what_no_other_machine_has_yet, "bob does not see write 2"),
-	KNOWN_FAULT(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since,
-		    "is now in neither"),
+	SCENARIO(a_reset_names_what_no_other_machine_has_yet),
+	SCENARIO(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since),
 	SCENARIO(an_old_dump_leaves_the_unchanged_files_readable),
-	KNOWN_FAULT(a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder,
-		    "no folder shows it"),
+	SCENARIO(a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder),
 	{ NULL },
 };

@@ -124,11 +124,18 @@ RECORDS_TEST(temporary_files_do_not_count_as_vanished)
 	assert_int_equal(1, report_now(f).n);
 }
 
-RECORDS_TEST(a_reset_of_the_store_lets_no_folder_vanish)
+RECORDS_TEST(a_version_is_reported_after_a_reset_until_it_returns)
 {
-	fix_hold(f, PIN(1, "photos"));
+	fix_hold(f, PIN(2, "photos"));
 	assert_int_equal(0, store_clean(f->store));
-	assert_int_equal(0, report_now(f).n);
+	fix_now_ms += 2 * DAY;
+	assert_reported(f, "files/photos had a version before this peer was reset");
+	fix_hold(f, PIN(1, "photos", .stored_ms = TEN - HOUR));
+	assert_reported(f, "files/photos had a version before this peer was reset");
+	fix_put(f, PIN(2, "photos"));
+	assert_silent(f);
+	fix_status(f, 2, STATUS_PINNED);
+	fix_remove(f, 2);
 	assert_silent(f);
 }
 

@@ -316,41 +316,6 @@ static unsigned number_in(const struct history *h, const struct history_entry *x
 	return number_of(&cid);
 }
 
-static void read_photos(struct store_fix *f, struct history *h)
-{
-	struct store_txn *t = store_fix_read(f);
-
-	assert_int_equal(0, history_read(t, "photos", h));
-	store_read_end(t);
-}
-
-STORE_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
-{
-	struct history h = { 0 };
-
-	read_photos(*state, &h);
-	assert_int_equal(0, h.n);
-	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
-	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
-	put(*state, 3, "other", REPLACED, STATUS_PINNED);
-	read_photos(*state, &h);
-	assert_int_equal(1, number_in(&h, history_last_complete(&h)));
-	assert_int_equal(HISTORY_EARLIER, history_last_complete(&h)->state);
-	unpin_up_to(*state, 1);
-	read_photos(*state, &h);
-	assert_int_equal(2, h.n);
-	assert_int_equal(1, number_in(&h, history_last_complete(&h)));
-	assert_int_equal(HISTORY_KEEP, history_fate(&h, history_last_complete(&h)));
-	put(*state, 2, "photos", FOLDER, STATUS_PINNED);
-	read_photos(*state, &h);
-	assert_int_equal(HISTORY_UNPIN,
-			 history_fate(&h, &h.entries[h.entries[1].state == HISTORY_LAST_VERSION]));
-	history_deinit(&h);
-}
-
-#define HISTORY_TEST(name)                                                                         \
-	TEST_ON(name, struct history, h, *h = (struct history){ 0 }, history_deinit(h))
-
 TEST(the_parts_of_a_sharded_pin_are_not_names)
 {
 	const struct status_row pinned = { .status = STATUS_PINNED };
@@ -364,117 +329,6 @@ TEST(the_parts_of_a_sharded_pin_are_not_names)
 	}
 	history_deinit(&h);
 	pin_deinit(&p);
-}
-
-/* Adds a version of files/ whose number is also its time. */
-static void add(struct history *h, unsigned i, enum history_state state, enum history_copy copy)
-{
-	const struct history_entry entry = {
-		.state = state, .copy = copy, .timestamp = i, .stored = i, .made = true
-	};
-	struct cid cid;
-
-	store_fix_cid(i, &cid);
-	assert_int_equal(0, history_add(h, &entry, &cid));
-}
-
-HISTORY_TEST(the_fallback_is_the_last_version_that_is_here)
-{
-	add(h, 5, HISTORY_PRESENT, HISTORY_NO_COPY);
-	add(h, 4, HISTORY_EARLIER, HISTORY_NO_COPY);
-	assert_null(history_last_complete(h));
-	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 1, HISTORY_EARLIER, HISTORY_COMPLETE);
-	h->entries[3].timestamp = 9; /* its options were changed later */
-	assert_int_equal(2, number_in(h, history_last_complete(h)));
-	add(h, 3, HISTORY_EARLIER, HISTORY_PROBABLE);
-	assert_int_equal(3, number_in(h, history_last_complete(h)));
-}
-
-HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
-{
-	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 2, HISTORY_EARLIER, HISTORY_NO_COPY);
-	h->entries[1].removed = true;
-	assert_null(history_last_complete(h));
-	add(h, 4, HISTORY_PRESENT, HISTORY_NO_COPY);
-	assert_null(history_last_complete(h));
-	h->entries[1].copy = HISTORY_COMPLETE;
-	assert_null(history_last_complete(h));
-	add(h, 3, HISTORY_EARLIER, HISTORY_COMPLETE);
-	assert_int_equal(3, number_in(h, history_last_complete(h)));
-}
-
-HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
-{
-	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
-	h->entries[1].made = false;
-	assert_int_equal(1, number_in(h, history_last_complete(h)));
-	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
-}
-
-HISTORY_TEST(a_kept_version_goes_only_for_a_later_one_that_is_known_to_be_complete)
-{
-	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_EARLIER, HISTORY_PROBABLE);
-	add(h, 4, HISTORY_PRESENT, HISTORY_PROBABLE);
-	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[1]));
-	h->entries[2].copy = HISTORY_COMPLETE;
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-}
-
-HISTORY_TEST(a_kept_version_goes_if_an_older_one_is_present_again_and_complete)
-{
-	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 1, HISTORY_PRESENT, HISTORY_COMPLETE);
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-}
-
-HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
-{
-	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
-	h->entries[0].stored = h->entries[1].stored;
-	assert_int_not_equal(history_fate(h, &h->entries[0]), history_fate(h, &h->entries[1]));
-	assert_int_equal(HISTORY_KEEP, history_fate(h, history_last_complete(h)));
-}
-
-HISTORY_TEST(a_kept_version_ends_with_its_name)
-{
-	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_EARLIER, HISTORY_NO_COPY);
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-	/* A pin that keeps its suffix does not have the name. */
-	add(h, 1, HISTORY_PRESENT, HISTORY_NO_COPY);
-	h->entries[2].suffixed = true;
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-}
-
-HISTORY_TEST(a_note_ends_when_its_version_is_complete_in_the_pinset_again)
-{
-	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
-	add(h, 1, HISTORY_EARLIER, HISTORY_NO_COPY);
-	add(h, 2, HISTORY_PRESENT, HISTORY_NO_COPY);
-	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
-	h->entries[1].copy = HISTORY_COMPLETE;
-	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-}
-
-STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
-{
-	struct history h = { 0 };
-
-	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
-	put(*state, 2, "photos", FOLDER, STATUS_REMOTE);
-	unpin_up_to(*state, 1);
-	read_photos(*state, &h);
-	assert_int_equal(HISTORY_HAND_OVER, history_fate(&h, history_last_complete(&h)));
-	history_deinit(&h);
 }
 
 static void put_stamped(struct store_fix *f, unsigned i)
@@ -532,7 +386,6 @@ struct present {
 	int64_t timestamp;
 	uint64_t alice, bob; /* the numbers of their last edits, or 0 */
 	bool suffixed;
-	bool is_complete;
 };
 
 static void put_present(struct store_fix *f, unsigned i, struct present present)
@@ -557,7 +410,7 @@ static void put_present(struct store_fix *f, unsigned i, struct present present)
 		assert_int_equal(0, version_vector_write(&p, &vector));
 	}
 	version_vector_deinit(&vector);
-	put_pin(f, &p, present.is_complete ? STATUS_PINNED : STATUS_PIN_ERROR);
+	put_pin(f, &p, STATUS_PIN_ERROR);
 }
 
 static int last_edit_of_alice(void *arg, const struct version_vector *vector, uint64_t *ret)
@@ -693,98 +546,4 @@ STORE_TEST(an_error_of_the_viewer_leaves_an_empty_result)
 	assert_int_equal(-EIO, resolve_photos(*state, &broken, &resolved));
 	assert_int_equal(0, resolved.n_heads);
 	assert_null(resolved.shown);
-}
-
-/* Returns the number of the version to which Alice falls back, or 0. */
-static unsigned fallback_of_alice(struct store_fix *f)
-{
-	struct store_txn *t = store_fix_read(f);
-	const struct history_entry *fallback = NULL;
-	struct resolved resolved = { 0 };
-	unsigned number;
-	int r;
-
-	assert_int_equal(0, history_resolve(t, "photos", &alice, &resolved));
-	r = history_find_fallback(t, "photos", &alice, &resolved, &fallback);
-	store_read_end(t);
-	assert_int_equal(fallback ? 0 : -ENOENT, r);
-	number = number_in(&resolved.history, fallback);
-	resolved_deinit(&resolved);
-	return number;
-}
-
-/* Returns the fate of the last version @number. */
-static enum history_fate fate_of(struct store_fix *f, unsigned number)
-{
-	struct store_txn *t = store_fix_read(f);
-	struct history h = { 0 };
-	enum history_fate fate;
-	size_t i = 0;
-
-	assert_int_equal(0, history_read(t, "photos", &h));
-	assert_int_equal(0, history_mark_needed(t, "photos", &h));
-	store_read_end(t);
-	while (i < h.n && number_in(&h, &h.entries[i]) != number)
-		i++;
-	assert_true(i < h.n);
-	fate = history_fate(&h, &h.entries[i]);
-	history_deinit(&h);
-	return fate;
-}
-
-STORE_TEST(only_a_shown_version_that_is_not_here_has_a_fallback)
-{
-	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
-	unpin_up_to(*state, 1);
-	assert_int_equal(0, fallback_of_alice(*state));
-	put_present(*state, 2, (struct present){ .timestamp = STORED + 9, .suffixed = true });
-	assert_int_equal(0, fallback_of_alice(*state));
-	put_present(*state, 2, (struct present){ .timestamp = STORED + 9 });
-	assert_int_equal(1, fallback_of_alice(*state));
-	put_present(*state, 2, (struct present){ .timestamp = STORED + 9, .is_complete = true });
-	assert_int_equal(0, fallback_of_alice(*state));
-}
-
-STORE_TEST(a_peer_never_shows_less_than_it_has_saved)
-{
-	put_present(*state, 1,
-		    (struct present){ .timestamp = 10, .alice = 7, .is_complete = true });
-	put_present(*state, 2,
-		    (struct present){ .timestamp = 20, .alice = 5, .bob = 8, .is_complete = true });
-	put_present(*state, 4, (struct present){ .timestamp = 40, .alice = 7, .bob = 9 });
-	assert_int_equal(1, fallback_of_alice(*state));
-	unpin_up_to(*state, 2);
-	assert_int_equal(1, fallback_of_alice(*state));
-	assert_int_equal(HISTORY_KEEP, fate_of(*state, 1));
-	assert_int_equal(HISTORY_KEEP, fate_of(*state, 2));
-	put_present(*state, 3,
-		    (struct present){ .timestamp = 30, .alice = 7, .bob = 8, .is_complete = true });
-	assert_int_equal(3, fallback_of_alice(*state));
-	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 1));
-	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 2));
-}
-
-STORE_TEST(an_own_incomplete_version_comes_before_a_complete_one_without_its_edit)
-{
-	put_present(*state, 1,
-		    (struct present){ .timestamp = 10, .alice = 5, .is_complete = true });
-	put_present(*state, 2, (struct present){ .timestamp = 20, .alice = 7 });
-	assert_int_equal(0, fallback_of_alice(*state));
-	put_present(*state, 3, (struct present){ .timestamp = 30, .alice = 7, .bob = 8 });
-	put_present(*state, 4, (struct present){ .timestamp = 40, .alice = 7, .bob = 9 });
-	assert_int_equal(2, fallback_of_alice(*state));
-	unpin_up_to(*state, 2);
-	assert_int_equal(0, fallback_of_alice(*state));
-}
-
-STORE_TEST(an_own_edit_that_the_shown_version_lacks_is_no_reason_to_keep_or_show_it)
-{
-	put_present(*state, 1,
-		    (struct present){ .timestamp = 10, .alice = 7, .is_complete = true });
-	put_present(*state, 2,
-		    (struct present){ .timestamp = 20, .alice = 5, .bob = 8, .is_complete = true });
-	put_present(*state, 3, (struct present){ .timestamp = 30, .alice = 5, .bob = 9 });
-	unpin_up_to(*state, 2);
-	assert_int_equal(2, fallback_of_alice(*state));
-	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 1));
 }

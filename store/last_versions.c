@@ -1,0 +1,604 @@
+#include "store/last_versions.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "store/holes.h"
+#include "store/records.h"
+#include "util/order.h"
+
+/* ---- versions and their names ---- */
+
+/* Returns whether @entry is a version of the folder. A present pin that another program has made is
+ * not: it merely has the same name. */
+static bool is_version(const struct history_entry *entry)
+{
+	return entry->state != HISTORY_PRESENT || entry->made;
+}
+
+static bool has_cid(const struct history *history, const struct history_entry *entry,
+		    const struct cid *cid)
+{
+	return entry->cid_len == cid->len &&
+	       memcmp(history->cids.data + entry->cid_at, cid->bytes, cid->len) == 0;
+}
+
+/* Returns whether the stamps prove that two versions belong to different folders. */
+static bool are_unrelated(const struct version_vector *a, const struct version_vector *b)
+{
+	return version_vector_is_stamped(a) && version_vector_is_stamped(b) &&
+	       !version_vector_related(a, b);
+}
+
+/* Reads the vector of @entry. A version without stamps gets that of an origin, which the versions
+ * that were made from it cover. */
+static int read_vector(const struct store_txn *txn, const char *folder,
+		       const struct history *history, const struct history_entry *entry,
+		       struct version_vector *ret)
+{
+	const int r = history_read_vector(txn, folder, history, entry, ret);
+	struct cid cid;
+
+	if (r < 0 || !version_vector_is_empty(ret))
+		return r;
+	history_cid(history, entry, &cid);
+	return notes_derive_vector(folder, &cid, ret);
+}
+
+/* Adds @folder to the texts in @names, unless it is among them. */
+static int add_name(struct buf *names, const char *folder)
+{
+	buf_each_text (name, names)
+		if (strcmp(name, folder) == 0)
+			return 0;
+	return buf_append(names, folder, strlen(folder) + 1);
+}
+
+static int add_name_of_row(const struct store_txn *txn, const struct pin_row *row,
+			   struct buf *names)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	struct pin pin;
+	int r;
+
+	pin_init(&pin);
+	r = pinset_decode(row, &pin, NULL);
+	if (r == 0 && pin.name.n > 0) {
+		name_folder(pin.name.p, pin.name.n, folder);
+		r = add_name(names, folder);
+	}
+	pin_deinit(&pin);
+	return r == -ENOMEM ? r : 0;
+}
+
+/* ---- the former names of a folder ---- */
+
+static int add_noted_names(const struct store_txn *txn, const struct version_vector *present,
+			   struct buf *names)
+{
+	struct version_vector vector = { 0 };
+	struct note_place place = { 0 };
+	struct note note;
+	int r = 0;
+
+	while (r == 0 && (r = notes_next(txn, NOTE_LAST_VERSION, NULL, &place, &note)) == 0) {
+		r = notes_read_vector(txn, note.folder, &note.cid, &vector);
+		if (r == -ENOENT)
+			r = notes_derive_vector(note.folder, &note.cid, &vector);
+		if (r == 0 && version_vector_related(present, &vector))
+			r = add_name(names, note.folder);
+		r = r == -ENOMEM ? r : 0;
+	}
+	version_vector_deinit(&vector);
+	return r == -ENOMEM ? r : 0;
+}
+
+static int add_name_of_record(const struct version_record *record,
+			      const struct version_vector *present, struct buf *names)
+{
+	struct version_vector vector = { 0 };
+	char folder[NAME_FOLDER_MAX + 1];
+	struct pin pin;
+	int r;
+
+	pin_init(&pin);
+	record_folder(record, folder);
+	r = record_decode(record, &pin);
+	if (r == 0)
+		r = version_vector_of_pin(&pin, &vector);
+	if (r >= 0 && version_vector_related(present, &vector))
+		r = add_name(names, folder);
+	version_vector_deinit(&vector);
+	pin_deinit(&pin);
+	return r == -ENOMEM ? r : 0;
+}
+
+/* Only the records with which a name has ended here are decoded. */
+static int add_recorded_names(const struct store_txn *txn, const struct version_vector *present,
+			      struct buf *names)
+{
+	struct version_record record = { .state = RECORD_OPEN }, next = record;
+	int r = 0;
+
+	for (bool has_next = true; r == 0 && has_next; record = next) {
+		has_next = records_next(txn, NULL, &record.key, &next) == 0;
+		if (record.state != RECORD_OPEN &&
+		    (!record_has_successor(&record) || !has_next ||
+		     !record_keys_share_name(&record.key, &next.key)))
+			r = add_name_of_record(&record, present, names);
+	}
+	return r;
+}
+
+/* A rename is a move. An import gives the name with a new actor, after all other edits. */
+static bool may_have_former_name(const struct pin *pin, const struct version_vector *vector)
+{
+	struct version_info info;
+
+	for (size_t i = 0; i < vector->n_seen; i++)
+		if (vector->seen[i].last.number < vector->named.number)
+			return true;
+	version_info_read(pin, &info);
+	return info.borrowed > 0 && version_vector_is_stamped(vector);
+}
+
+/* Adds the other names under which this peer may have versions of the folder of @pin. The store has
+ * no index of actors, but a version that this peer has held has a record or a note. */
+static int add_former_names(const struct store_txn *txn, const struct pin *pin,
+			    const struct version_vector *vector, struct buf *names)
+{
+	struct pin_row row;
+	int r;
+
+	if (!may_have_former_name(pin, vector))
+		return 0;
+	r = add_noted_names(txn, vector, names);
+	if (r == 0 && cid_defined(&pin->pin_update) &&
+	    pinset_find(txn, &pin->pin_update, &row) == 0)
+		r = add_name_of_row(txn, &row, names);
+	return r < 0 ? r : add_recorded_names(txn, vector, names);
+}
+
+/* ---- substitutes ---- */
+
+struct search {
+	const struct store_txn *txn;
+	/* A search for a fallback has a @viewer, and a search for a source has a @hole. */
+	const struct history_viewer *viewer;
+	const struct cid *hole;
+
+	struct pin present;
+	struct version_vector present_vector;
+	uint64_t wanted_edit; /* the number of the viewer's last edit in that vector, or 0 */
+
+	/* The best version so far, and its vector. Its CID is undefined if there is none. */
+	struct substitute best;
+	struct version_vector best_vector;
+	bool best_is_readable;
+};
+
+static bool has_hole(const struct store_txn *txn, const struct cid *copy, const struct cid *block)
+{
+	struct hole_list holes;
+	struct hole hole;
+
+	holes_list(txn, copy, &holes);
+	while (holes_next(&holes, &hole))
+		if (hole.cid_len == block->len && memcmp(hole.cid, block->bytes, block->len) == 0)
+			return true;
+	return false;
+}
+
+/* Returns whether the copy of @entry is probably whole, or usable. A damaged copy counts while its
+ * check is running. */
+static bool is_readable(const struct store_txn *txn, const struct history_entry *entry,
+			const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	if (entry->copy == HISTORY_COMPLETE && entry->state != HISTORY_LAST_VERSION)
+		return true;
+	if (holes_get_copy(txn, cid, &copy) < 0)
+		return entry->copy != HISTORY_NO_COPY;
+	return entry->copy != HISTORY_NO_COPY && copy.has_root &&
+	       (copy.is_usable || copy.was_whole);
+}
+
+/* Returns 1 if the version @entry with @vector can be the substitute, and otherwise 0 or -errno. */
+static int qualifies(const struct search *search, const struct history_entry *entry,
+		     const struct version_vector *vector, bool has_same_name, bool has_copy)
+{
+	const struct version_vector *present = &search->present_vector;
+	uint64_t edit;
+	int r;
+
+	if (!has_same_name && entry->state == HISTORY_PRESENT)
+		return 0; /* Its own name shows it. */
+	if (!version_vector_covers(present, vector)) {
+		if (!has_same_name || !has_copy || search->wanted_edit > 0)
+			return 0;
+		/* A concurrent version can be shown, but only a merge may take its files. */
+		if (entry->state == HISTORY_PRESENT || version_vector_related(present, vector))
+			return search->viewer != NULL;
+		return !are_unrelated(present, vector) ||
+		       cid_equal(&vector->cid, &search->present.pin_update);
+	}
+	if (search->wanted_edit == 0)
+		return has_copy;
+	r = search->viewer->last_edit(search->viewer->arg, vector, &edit);
+	if (r < 0)
+		return r;
+	return edit >= search->wanted_edit &&
+	       (has_copy || version_vector_stamp(vector).number == edit);
+}
+
+/* Returns the latest version of @history that a user has removed, or NULL. */
+static const struct history_entry *find_removal(const struct history *history)
+{
+	const struct history_entry *latest = NULL;
+
+	for (size_t i = 0; i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		if (entry->removed && !entry->suffixed &&
+		    (!latest || history_is_stored_later(history, entry, latest)))
+			latest = entry;
+	}
+	return latest;
+}
+
+/* A readable version comes first. The further order is that of history_is_stored_later. */
+static bool is_better(const struct search *search, const struct substitute *version, bool has_copy)
+{
+	const struct substitute *best = &search->best;
+
+	if (!cid_defined(&best->cid) || has_copy != search->best_is_readable)
+		return has_copy || (!cid_defined(&best->cid) && search->wanted_edit > 0);
+	if (version->stored != best->stored)
+		return version->stored > best->stored;
+	return bytes_compare(version->cid.bytes, version->cid.len, best->cid.bytes, best->cid.len) <
+	       0;
+}
+
+static int search_history(struct search *search, const char *folder, const struct history *history,
+			  bool has_same_name)
+{
+	const struct history_entry *removal = find_removal(history);
+	struct version_vector vector = { 0 };
+	int r = 0;
+
+	/* The later pins are at the end, so this order decodes few vectors. */
+	for (size_t i = history->n; r == 0 && i-- > 0;) {
+		const struct history_entry *entry = &history->entries[i];
+		struct substitute version = { .stored = entry->stored,
+					      .has_expired = entry->state == HISTORY_LAST_VERSION };
+		bool has_copy;
+
+		/* Removed content must not reappear. */
+		if (!is_version(entry) || entry->suffixed ||
+		    (removal && !history_is_stored_later(history, entry, removal)))
+			continue;
+		history_cid(history, entry, &version.cid);
+		has_copy = is_readable(search->txn, entry, &version.cid);
+		if (!is_better(search, &version, has_copy) ||
+		    (search->hole && (cid_equal(&version.cid, &search->present.cid) ||
+				      has_hole(search->txn, &version.cid, search->hole))))
+			continue;
+		r = read_vector(search->txn, folder, history, entry, &vector);
+		if (r == 0)
+			r = qualifies(search, entry, &vector, has_same_name, has_copy);
+		if (r != 1)
+			continue;
+		search->best = version;
+		search->best_is_readable = has_copy;
+		r = version_vector_copy(&search->best_vector, &vector);
+	}
+	version_vector_deinit(&vector);
+	return r;
+}
+
+/* Searches all names of the folder of the pin @present. The caller frees search->best_vector. */
+static int search_folder(struct search *search, const struct cid *present, struct substitute *ret)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	struct resolved resolved = { 0 };
+	struct buf names = BUF_INIT(0);
+	int r;
+
+	pin_init(&search->present);
+	r = pinset_read(search->txn, present, &search->present, NULL);
+	if (r == 0)
+		r = version_vector_read(&search->present, &search->present_vector);
+	if (r >= 0 && search->viewer)
+		r = search->viewer->last_edit(search->viewer->arg, &search->present_vector,
+					      &search->wanted_edit);
+	if (r < 0)
+		goto out;
+	name_folder(search->present.name.p, search->present.name.n, folder);
+	r = add_name(&names, folder);
+	if (r == 0)
+		r = add_former_names(search->txn, &search->present, &search->present_vector,
+				     &names);
+	if (r < 0)
+		goto out;
+	buf_each_text (name, &names) {
+		r = history_resolve(search->txn, name, search->viewer, &resolved);
+		if (r == 0 && !resolved.lacks_last_versions)
+			r = search_history(search, name, &resolved.history,
+					   strcmp(name, folder) == 0);
+		if (r < 0)
+			goto out;
+	}
+	if (!cid_defined(&search->best.cid) || cid_equal(&search->best.cid, present))
+		r = -ENOENT;
+	else
+		*ret = search->best;
+out:
+	resolved_deinit(&resolved);
+	buf_deinit(&names);
+	version_vector_deinit(&search->present_vector);
+	pin_deinit(&search->present);
+	return r;
+}
+
+static bool had_copy(const struct store_txn *txn, const struct cid *cid)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	       (status.status == STATUS_PINNED || status.was_pinned);
+}
+
+int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
+				const struct history_viewer *viewer, struct substitute *ret)
+{
+	struct search search = { .txn = txn, .viewer = viewer };
+	const int r = had_copy(txn, present) ? -ENOENT : search_folder(&search, present, ret);
+
+	version_vector_deinit(&search.best_vector);
+	return r;
+}
+
+int last_versions_find_source(const struct store_txn *txn, const struct cid *present,
+			      const struct cid *hole, struct substitute *ret,
+			      struct version_vector *ret_vector)
+{
+	struct search search = { .txn = txn, .hole = hole };
+	int r = search_folder(&search, present, ret);
+
+	if (r == 0 && ret_vector)
+		r = version_vector_copy(ret_vector, &search.best_vector);
+	version_vector_deinit(&search.best_vector);
+	return r;
+}
+
+/* ---- how long a last version stays ---- */
+
+/* The comparison of one last version with the other versions of its folder. */
+struct trial {
+	const struct store_txn *txn;
+	const struct note *note;
+	const struct history *history; /* that of its name */
+	const struct history_entry *last;
+	struct version_vector vector;
+
+	/* The present version. Its vector is empty if there is none. */
+	struct history_entry present;
+	struct version_vector present_vector;
+	bool is_covered; /* The present version covers the last one. */
+};
+
+/* Returns 1 if the copy of @entry is checked, and has no hole that the last version lacks.
+ * Otherwise returns 0 or -ENOMEM. A last version has no status, so only its check record tells of
+ * damage that has no row yet. */
+static int is_as_good(const struct trial *trial, const struct history *history,
+		      const struct history_entry *entry)
+{
+	struct partial_copy copy, last_copy;
+	struct check_record record;
+	struct cid cid;
+	int r;
+
+	if (entry->copy == HISTORY_COMPLETE && entry->state != HISTORY_LAST_VERSION)
+		return 1;
+	history_cid(history, entry, &cid);
+	r = holes_get_copy(trial->txn, &cid, &copy);
+	if (r == -ENOENT && entry->copy == HISTORY_COMPLETE) {
+		checks_get(trial->txn, &cid, &record);
+		return record.damaged_ns == 0;
+	}
+	if (r < 0 || entry->remote || !copy.has_root || copy.n_holes > HOLES_MAX ||
+	    !holes_are_current(trial->txn, &copy))
+		return 0;
+	holes_get_copy(trial->txn, &trial->note->cid, &last_copy);
+	r = copy.n_holes > last_copy.n_holes ? 1
+					     : holes_has_new(trial->txn, &cid, &trial->note->cid);
+	return r < 0 ? r : !r;
+}
+
+/* Returns whether @entry, which has @vector, is a later state of the last version. Two last
+ * versions never follow each other, so one of them stays. */
+static bool follows(const struct trial *trial, const struct history_entry *entry,
+		    const struct version_vector *vector)
+{
+	if (entry->state != HISTORY_LAST_VERSION && cid_equal(&vector->cid, &trial->note->cid))
+		return true;
+	if (!trial->is_covered)
+		return (entry->state == HISTORY_PRESENT &&
+			entry->serial == trial->present.serial) ||
+		       (is_version(entry) &&
+			history_is_stored_later(trial->history, entry, trial->last));
+	if (entry->state == HISTORY_PRESENT)
+		return version_vector_covers(vector, &trial->vector);
+	return version_vector_covers(&trial->present_vector, vector) &&
+	       version_vector_supersedes(vector, &trial->vector);
+}
+
+/* Returns 1 if a version in @history makes the last one unneeded, and otherwise 0 or -errno. */
+static int has_successor(const struct trial *trial, const char *folder,
+			 const struct history *history)
+{
+	struct version_vector vector = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		r = entry == trial->last ? 0 : is_as_good(trial, history, entry);
+		if (r != 1)
+			continue;
+		r = read_vector(trial->txn, folder, history, entry, &vector);
+		if (r == 0)
+			r = follows(trial, entry, &vector);
+	}
+	version_vector_deinit(&vector);
+	return r;
+}
+
+/* Looks for a better present version in @history. */
+static int find_present(struct trial *trial, const char *folder, const struct history *history)
+{
+	const struct history_entry *best = NULL;
+	struct version_vector vector = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+		bool covers;
+
+		if (entry->state != HISTORY_PRESENT)
+			continue;
+		r = read_vector(trial->txn, folder, history, entry, &vector);
+		covers = version_vector_covers(&vector, &trial->vector);
+		if (r < 0 || (!covers && (trial->is_covered || history != trial->history)) ||
+		    (best && covers == trial->is_covered &&
+		     history_compare_present(history, best, entry) < 0))
+			continue;
+		best = entry;
+		trial->present = *entry;
+		trial->is_covered = covers;
+		r = version_vector_copy(&trial->present_vector, &vector);
+	}
+	version_vector_deinit(&vector);
+	return r;
+}
+
+/* Looks for a present version with another name that covers the last one. Returns 1 if that name
+ * has a successor of the last version, and otherwise 0 or -errno. */
+static int follow_rename(struct trial *trial, const struct last_context *context)
+{
+	struct buf serials = BUF_INIT(0), names = BUF_INIT(0);
+	struct history history = { 0 };
+	struct pin_row row;
+	int r = context->list_relatives(context->arg, &trial->vector, &serials);
+
+	for (size_t i = 0; r == 0 && i < serials.len / sizeof(uint64_t); i++)
+		if (pinset_row(trial->txn, ((const uint64_t *)(void *)serials.data)[i], &row) == 0)
+			r = add_name_of_row(trial->txn, &row, &names);
+	buf_each_text (name, &names) {
+		if (r != 0 || trial->is_covered || strcmp(name, trial->note->folder) == 0)
+			continue;
+		r = history_read(trial->txn, name, &history);
+		if (r == 0)
+			r = find_present(trial, name, &history);
+		if (r == 0 && trial->is_covered)
+			r = has_successor(trial, name, &history);
+	}
+	history_deinit(&history);
+	buf_deinit(&names);
+	buf_deinit(&serials);
+	return r;
+}
+
+/* Returns 1 if the last version, whose folder is gone, may have the only copy of moved files. It
+ * has not if a later version of that folder is as good, or was removed. Otherwise returns 0 or
+ * -errno. */
+static int is_moving(const struct trial *trial, int64_t awaited_move)
+{
+	const struct history *history = trial->history;
+	struct version_vector vector = { 0 };
+	int r = 0;
+
+	if (trial->last->removed || awaited_move == 0 || trial->last->stored > awaited_move)
+		return 0;
+	for (size_t i = 0; r == 0 && i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		if (history_is_stored_later(history, entry, trial->last))
+			r = entry->removed ? 1 : is_as_good(trial, history, entry);
+		if (r != 1)
+			continue;
+		r = read_vector(trial->txn, trial->note->folder, history, entry, &vector);
+		if (r == 0)
+			r = !are_unrelated(&vector, &trial->vector);
+	}
+	version_vector_deinit(&vector);
+	return r < 0 ? r : !r;
+}
+
+/* Returns an enum last_fate, or -errno. */
+static int decide(struct trial *trial, const struct last_context *context, struct cid *ret_present)
+{
+	int r = find_present(trial, trial->note->folder, trial->history);
+	bool is_gone;
+
+	if (r == 0 && !trial->is_covered)
+		r = follow_rename(trial, context);
+	if (r != 0)
+		return r < 0 ? r : LAST_UNPIN;
+	is_gone = !trial->is_covered &&
+		  (version_vector_is_empty(&trial->present_vector) || trial->present.suffixed);
+	if (is_gone || are_unrelated(&trial->present_vector, &trial->vector))
+		r = is_moving(trial, context->awaited_move);
+	if (r != 0)
+		return r < 0 ? r : LAST_KEEP;
+	r = is_gone ? 1 : has_successor(trial, trial->note->folder, trial->history);
+	if (r != 0)
+		return r < 0 ? r : LAST_UNPIN;
+	cid_copy(ret_present, &trial->present_vector.cid);
+	return trial->present.remote ? LAST_HAND_OVER : LAST_KEEP;
+}
+
+int last_versions_judge(const struct store_txn *txn, const struct note *note,
+			const struct history *history, const struct last_context *context,
+			struct last_verdict *ret)
+{
+	struct trial trial = { .txn = txn, .note = note, .history = history };
+	struct cid present = { .len = 0 };
+	int r;
+
+	for (size_t i = history->n; !trial.last && i-- > 0;)
+		if (history->entries[i].state == HISTORY_LAST_VERSION &&
+		    has_cid(history, &history->entries[i], &note->cid))
+			trial.last = &history->entries[i];
+	if (!trial.last)
+		return -ENOENT;
+	r = read_vector(txn, note->folder, history, trial.last, &trial.vector);
+	if (r == 0)
+		r = decide(&trial, context, &present);
+	version_vector_deinit(&trial.present_vector);
+	version_vector_deinit(&trial.vector);
+	if (r < 0)
+		return r;
+	*ret = (struct last_verdict){ (enum last_fate)r, present };
+	return 0;
+}
+
+struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, const struct cid *cid)
+{
+	struct hole_summary summary = { .has_accepted = false };
+	struct hole_facts facts;
+	struct hole_list holes;
+	struct hole hole;
+	struct cid block;
+
+	holes_list(txn, cid, &holes);
+	while (!(summary.has_accepted && summary.has_unfetched) && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		holes_find(txn, &block, &facts);
+		summary.has_accepted |= facts.is_accepted;
+		summary.has_unfetched |= !facts.was_present;
+	}
+	return summary;
+}

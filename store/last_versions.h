@@ -1,0 +1,109 @@
+/*
+ * Decides which version stands in for a present one that lacks blocks here, and how long a last
+ * version stays (history.h).
+ *
+ * A version belongs to its folder, and not to its name: after a rename or an import, it stands in
+ * for the present version that covers it, whatever that is called. Only versions without stamps are
+ * compared by name and time.
+ *
+ * Invariant: while its folder exists, a last version is unpinned only for a later version whose
+ * copy is checked, and has no hole (holes.h) that the last version does not have too.
+ *
+ * The module has no state. Any thread may call these functions.
+ */
+#pragma once
+
+#include "store/history.h"
+#include "store/notes.h"
+
+/* ---- substitutes ---- */
+
+/* A version that stands in for a present one. */
+struct substitute {
+	struct cid cid;
+	int64_t stored;   /* see history_entry.stored */
+	bool has_expired; /* It has left the pinset, and is a last version. */
+};
+
+/*
+ * Finds the version that files/ shows while the pin @present cannot be fetched. That is
+ * the latest version of the folder with a whole or usable copy, unless a user has removed the
+ * folder since.
+ *
+ * But a peer never shows less than it has saved, so the substitute must have the last edit of
+ * @viewer that the present version includes. If no version with a copy has that edit, the
+ * substitute is the one that the edit has made.
+ *
+ * Returns 0, -errno, or -ENOENT in these cases:
+ * - The present version is or was whole or usable here. After damage, older files must not take
+ *   the place of those that programs have seen, since a backup would copy them.
+ * - No other version qualifies.
+ */
+int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
+				const struct history_viewer *viewer, struct substitute *ret);
+
+/* Finds the latest version from which the pin @present was made, that has a whole or usable copy,
+ * and of which the block @hole is no hole. For a lost root, @hole is @present. Unless @ret_vector
+ * is NULL, it gets the vector of that version, or that of an origin. Returns 0, -ENOENT, or -errno.
+ */
+int last_versions_find_source(const struct store_txn *txn, const struct cid *present,
+			      const struct cid *hole, struct substitute *ret,
+			      struct version_vector *ret_vector);
+
+/* ---- how long a last version stays ---- */
+
+enum last_fate {
+	LAST_KEEP,
+	/* The present version is allocated only to other peers. The last version stays until those
+	 * peers have it. */
+	LAST_HAND_OVER,
+	LAST_UNPIN,
+};
+
+/* What the store cannot tell about a last version. */
+struct last_context {
+	/*
+	 * A move of files to another folder is *awaited* until this peer has fetched the new
+	 * version of that folder. Meanwhile, its only copy of those files may be in a last version
+	 * that was stored before the move. An import counts as a move, since it can undo one.
+	 *
+	 * This is the Unix time of the latest awaited move between any folders, 0 if there is none,
+	 * or INT64_MAX if the caller does not know yet.
+	 */
+	int64_t awaited_move;
+	/* Fills @ret with the serials (uint64_t) of the present pins that are related to @vector.
+	 * Returns 0 or -errno. The list may lag, since a change of the name is also a move. */
+	int (*list_relatives)(void *arg, const struct version_vector *vector, struct buf *ret);
+	void *arg;
+};
+
+struct last_verdict {
+	enum last_fate fate;
+	struct cid present; /* the version that it stays for; undefined if it stays for a move */
+};
+
+/*
+ * Decides the fate of the last version @note. @history is that of its name. Its *present version*
+ * is the newest one that covers it, or else the newest pin with its name, unless that is suffixed.
+ * The first matching rule decides:
+ * 1. Its folder is gone, but it may have files whose move is awaited: LAST_KEEP.
+ * 2. It has no present version: LAST_UNPIN.
+ * 3. A later version has a checked copy without a new hole: LAST_UNPIN. If the present version
+ *    covers the last one, the later one must do so too, so that each side of a merge stays.
+ * 4. The present version is allocated only to other peers: LAST_HAND_OVER.
+ * 5. Otherwise: LAST_KEEP.
+ *
+ * Returns 0, -ENOENT if @history lacks the note, or another -errno.
+ */
+int last_versions_judge(const struct store_txn *txn, const struct note *note,
+			const struct history *history, const struct last_context *context,
+			struct last_verdict *ret);
+
+/* What the holes of a present version mean for the versions before it. */
+struct hole_summary {
+	bool has_accepted;  /* Work no longer waits for one of them. */
+	bool has_unfetched; /* This peer has never had one of them. */
+};
+
+/* Sums up the holes of the copy of @cid. */
+struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, const struct cid *cid);
