@@ -13,8 +13,12 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/pinning.h"
+#include "cluster/pins/split_cars.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/keep.h"
+#include "cluster/tracker/repo_space.h"
+#include "ipfs/kubo_disk.h"
+#include "store/parts.h"
 #include "store/pinset.h"
 #include "store/status.h"
 #include "types/hash.h"
@@ -35,6 +39,7 @@ struct uploads {
 	struct list failed;    /* struct upload_batch: the ends that could not be recorded yet */
 	struct list undecided; /* the same: the ends that wait for the outcome of a change */
 	atomic_int delays;     /* the number of requests to postpone the unpins */
+	struct split_cars *split_cars;
 };
 
 /* The CIDs of one call, on their way to the loop and then to the writer. */
@@ -46,8 +51,9 @@ struct upload_batch {
 	/* For an undecided change: the last monotonic time at which it could still take effect. */
 	int64_t open_ms;
 	bool is_retried;
-	bool ends;     /* the uploads end; otherwise they begin */
-	bool unpinned; /* Kubo no longer pins the CIDs */
+	bool ends;       /* the uploads end; otherwise they begin */
+	bool unpinned;   /* Kubo no longer pins the CIDs */
+	struct cid root; /* If it is defined, the CIDs only become parts of this pin. */
 	size_t n;
 	struct cid cids[];
 };
@@ -70,7 +76,8 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	struct pin_row pin;
 	int r;
 
-	if (keep_stored_reasons(cluster->tracker, txn, cid) & (KEEP_ALLOCATED | KEEP_HANDOVER))
+	if (keep_stored_reasons(cluster->tracker, txn, cid) &
+	    (KEEP_ALLOCATED | KEEP_HANDOVER | KEEP_PART))
 		return uploads_delete(txn, cid);
 	r = pinset_find(txn, cid, &pin);
 	if (r == 0)
@@ -78,6 +85,17 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	else if (r == -ENOENT)
 		r = 0;
 	return r < 0 ? r : unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
+}
+
+static int write_part(struct store_txn *txn, const struct cid *root, const struct cid *guard)
+{
+	struct part part = { .uploaded_ns = clock_now_ns() };
+	int r;
+
+	cid_copy(&part.root, root);
+	cid_copy(&part.guard, guard);
+	r = parts_put(txn, &part);
+	return r < 0 ? r : uploads_delete(txn, guard);
 }
 
 static int uploads_write(struct store_txn *txn, struct tracker_batch *write)
@@ -88,7 +106,9 @@ static int uploads_write(struct store_txn *txn, struct tracker_batch *write)
 	for (size_t i = 0; r == 0 && i < batch->n; i++) {
 		const struct cid *cid = &batch->cids[i];
 
-		if (batch->unpinned)
+		if (cid_defined(&batch->root))
+			r = write_part(txn, &batch->root, cid);
+		else if (batch->unpinned)
 			r = uploads_delete(txn, cid);
 		else if (batch->ends)
 			r = uploads_release(txn, batch->cluster, cid);
@@ -161,7 +181,8 @@ int uploads_new(struct cluster *cluster)
 		return -ENOMEM;
 	list_init(&cluster->uploads->failed);
 	list_init(&cluster->uploads->undecided);
-	return 0;
+	cluster->uploads->split_cars = split_cars_new(cluster);
+	return cluster->uploads->split_cars ? 0 : -ENOMEM;
 }
 
 void uploads_free(struct cluster *cluster)
@@ -175,6 +196,7 @@ void uploads_free(struct cluster *cluster)
 		free(batch);
 	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->undecided, link)
 		free(batch);
+	split_cars_free(cluster->uploads->split_cars);
 	free(cluster->uploads);
 }
 
@@ -200,7 +222,9 @@ static void uploads_done(struct tracker_batch *write, int status)
 	struct upload_batch *batch = container_of(write, struct upload_batch, write);
 	struct cluster *cluster = batch->cluster;
 
-	if (status < 0 && !batch->is_retried)
+	if (cid_defined(&batch->root))
+		split_cars_note_part(cluster->uploads->split_cars);
+	else if (status < 0 && !batch->is_retried)
 		log_warn("could not record %zu pins that Kubo made for a client, so they may "
 			 "remain in Kubo: %s",
 			 batch->n, strerror(-status));
@@ -242,7 +266,8 @@ static void uploads_start(struct mbox_msg *msg)
 	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
 
 	drop_outdated_ends(batch->cluster);
-	uploads_count(batch);
+	if (!cid_defined(&batch->root))
+		uploads_count(batch);
 	uploads_submit(batch);
 }
 
@@ -261,6 +286,7 @@ static void end_decided(struct cluster *cluster)
 
 void uploads_tick(struct cluster *cluster)
 {
+	split_cars_tick(cluster->uploads->split_cars);
 	end_decided(cluster);
 	drop_outdated_ends(cluster);
 	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link) {
@@ -395,6 +421,44 @@ void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n)
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n)
 {
 	uploads_post(cluster, cids, n, true, true);
+}
+
+/* An upload can end before the tracker has found the repository of a Kubo that has just started. */
+bool uploads_keeps_parts(struct cluster *cluster)
+{
+	struct path repository;
+	struct room room;
+
+	if (repo_space_measure(cluster->tracker, &room))
+		return room.guarded;
+	return kubo_disk_find(cluster->opt.kubo_config, &repository) == KUBO_DISK_RUNNING &&
+	       kubo_disk_is_own(&repository);
+}
+
+void uploads_add_part(struct cluster *cluster, const struct cid *root, const struct cid *guard)
+{
+	struct upload_batch *batch = new_batch(cluster, 1, false);
+
+	if (!batch)
+		return;
+	cid_copy(&batch->root, root);
+	cid_copy(&batch->cids[0], guard);
+	mbox_post(cluster->opt.mbox, &batch->msg);
+}
+
+/* The part can have ended already. Its unpin then waits for the end of the upload. */
+bool uploads_is_part(struct cluster *cluster, const struct cid *guard)
+{
+	struct unpin_row unpin;
+	struct store_txn *txn;
+	bool is_part;
+
+	if (store_read(cluster->opt.store, &txn) < 0)
+		return false;
+	is_part = parts_find_guard(txn, guard) == 0 ||
+		  (unpin_find(txn, guard, &unpin) == 0 && !unpin_is_temporary(&unpin));
+	store_read_end(txn);
+	return is_part;
 }
 
 void uploads_end_request(struct cluster_request *rq, int status)

@@ -55,6 +55,17 @@ void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
  * Every CLUSTER_CHANGE calls this at its end, on the loop's thread. */
 void uploads_end_request(struct cluster_request *rq, int status);
 
+/* Returns whether this peer keeps the parts of split CAR files (store/parts.h), which it does if
+ * pinfs has created Kubo's repository. */
+bool uploads_keeps_parts(struct cluster *cluster);
+
+/* Records the running upload of @guard as a part of the pin @root, so that it outlasts uploads_end.
+ * After CLUSTER_AWAIT_UPLOADS, the part is durable if uploads_is_part is true. */
+void uploads_add_part(struct cluster *cluster, const struct cid *root, const struct cid *guard);
+
+/* Returns whether the running upload of @guard was recorded as a part. */
+bool uploads_is_part(struct cluster *cluster, const struct cid *guard);
+
 /* Returns whether the owner of an upload may remove its temporary pin from Kubo by itself, because
  * the store has no reason to keep @cid. */
 bool uploads_may_unpin(struct cluster *cluster, const struct cid *cid);

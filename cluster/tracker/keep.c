@@ -85,7 +85,8 @@ unsigned keep_stored_reasons(const struct tracker *tracker, const struct store_t
 
 	return reason_of_pinset(tracker, txn, cid) |
 	       if_found(notes_find_last_version(txn, cid, &note), KEEP_LAST_VERSION) |
-	       if_found(records.status, KEEP_RECORD);
+	       if_found(records.status, KEEP_RECORD) |
+	       if_found(parts_find_guard(txn, cid), KEEP_PART);
 }
 
 /* ---- CIDs that unfinished pins have in pin_update ---- */
@@ -261,6 +262,16 @@ static int next_record(const struct store_txn *txn, struct record_key *key, stru
 	return 0;
 }
 
+static int next_guard(const struct store_txn *txn, struct part_place *place, struct cid *ret)
+{
+	struct part part;
+	const int r = parts_next(txn, place, &part);
+
+	if (r == 0)
+		cid_copy(ret, &part.guard);
+	return r;
+}
+
 static int next_lost_row(const struct store_txn *txn, uint64_t *serial, struct cid *ret)
 {
 	struct lost_pin pin = { .serial = *serial };
@@ -297,6 +308,8 @@ int keep_next(const struct store_txn *txn, enum keep_list list, struct keep_plac
 		return next_last_version(txn, &place->note, ret);
 	case KEEP_LIST_RECORDS:
 		return next_record(txn, &place->record, ret);
+	case KEEP_LIST_PARTS:
+		return next_guard(txn, &place->part, ret);
 	case KEEP_LIST_LOST_ROWS:
 		return next_lost_row(txn, &place->serial, ret);
 	default:

@@ -1,7 +1,7 @@
 /*
  * Says why this peer *keeps* a CID, which means that its Kubo must still pin it. Unpins,
  * rescues and scrubs all ask here. The reasons are computed from the pinset, the statuses, the
- * notes, the records and the unpin queue, and are not stored.
+ * notes, the records, the parts and the unpin queue, and are not stored.
  *
  * An entry of the unpin queue only means "look again". Whoever ends a reason adds one, regardless
  * of the other reasons.
@@ -15,6 +15,7 @@
 
 #include "cluster/tracker/pin_state.h"
 #include "store/notes.h"
+#include "store/parts.h"
 #include "store/records.h"
 
 enum keep_reason {
@@ -28,13 +29,14 @@ enum keep_reason {
 	KEEP_LAST_VERSION = 1 << 4, /* see store/history.h */
 	KEEP_RECORD = 1 << 5,       /* see store/records.h */
 	KEEP_UNREADABLE = 1 << 6,   /* The store cannot tell. */
+	KEEP_PART = 1 << 7,         /* It is the guard of a part of a CAR file (store/parts.h). */
 
 	/* The further reasons depend on the state of this process. */
-	KEEP_TEMPORARY = 1 << 7, /* An upload has a temporary pin (cluster/pins/uploads.h). */
+	KEEP_TEMPORARY = 1 << 8, /* An upload has a temporary pin (cluster/pins/uploads.h). */
 	/* A queued or failed pin names the CID in pin_update, and can reuse its blocks. */
-	KEEP_UPDATE_SOURCE = 1 << 8,
+	KEEP_UPDATE_SOURCE = 1 << 9,
 	/* This peer lacks changes of other members, which may pin the CID again. */
-	KEEP_BEHIND = 1 << 9,
+	KEEP_BEHIND = 1 << 10,
 };
 
 /* With these reasons, the pin has a status, and attempts take care of its copy. */
@@ -42,7 +44,7 @@ enum keep_reason {
 /* These reasons belong to this peer's own history of files/. */
 #define KEEP_FOR_HISTORY (KEEP_LAST_VERSION | KEEP_RECORD)
 /* With these reasons, it matters whether the copy is whole. */
-#define KEEP_AS_COPY (KEEP_FOR_PINSET | KEEP_FOR_HISTORY | KEEP_UNREADABLE)
+#define KEEP_AS_COPY (KEEP_FOR_PINSET | KEEP_FOR_HISTORY | KEEP_PART | KEEP_UNREADABLE)
 
 /* Exception: Kubo refuses a direct pin beside a recursive one, which therefore has to go. */
 #define KEEP_EXCEPT_FOR_DIRECT_PIN KEEP_ALLOCATED_ROOT
@@ -101,6 +103,7 @@ enum keep_list {
 	KEEP_LIST_PINS,
 	KEEP_LIST_LAST_VERSIONS,
 	KEEP_LIST_RECORDS,
+	KEEP_LIST_PARTS,
 	KEEP_LIST_LOST_ROWS, /* see store/lost.h */
 	KEEP_LIST_UNPINS,
 	KEEP_LIST_NR
@@ -111,6 +114,7 @@ struct keep_place {
 	uint64_t serial; /* for pins, lost rows and unpins */
 	struct note_place note;
 	struct record_key record;
+	struct part_place part;
 };
 
 /* Advances @place to the next entry of @list, and reads its CID. An entry need not be kept, since

@@ -317,7 +317,7 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 		if (facts->former == FORMER_PIN_NONE && op && (op->owns_pin || op->was_listed))
 			facts->former = FORMER_PIN_POSSIBLE;
 		facts->is_direct = is_direct;
-	} else if ((facts->reasons & KEEP_RECORD) ||
+	} else if ((facts->reasons & (KEEP_RECORD | KEEP_PART)) ||
 		   (notes_find_last_version(txn, cid, &note) == 0 &&
 		    (note.verified || record.checked_ns != 0))) {
 		facts->former = FORMER_PIN_CERTAIN;

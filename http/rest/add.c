@@ -208,6 +208,15 @@ static bool may_wait(const struct http_request *rq, int status)
 				    cluster_blocked(rq->cluster, NULL) == 0);
 }
 
+static void on_parts_recorded(struct http_request *rq, struct cluster_request *wait, int status)
+{
+	struct add *add = rq->arg;
+
+	if (status == 0)
+		status = add_pins_check_parts(&add->pins, &wait->error);
+	end_with(add, status, &wait->error);
+}
+
 static void on_pinned(struct http_request *rq, struct cluster_request *change, int status)
 {
 	struct add *add = rq->arg;
@@ -218,9 +227,18 @@ static void on_pinned(struct http_request *rq, struct cluster_request *change, i
 	}
 	if (status == 0)
 		status = add_plan(add, &change->items[0]);
-	if (status == 0)
-		rest_explain_added(rq, change, &add->lines.warning);
-	end_with(add, status, &change->error);
+	if (status == 0 && add->front->stopping && add->opt.kubo.car)
+		status = -ECANCELED;
+	if (status < 0) {
+		end_with(add, status, &change->error);
+		return;
+	}
+	rest_explain_added(rq, change, &add->lines.warning);
+	tracker_retry_holes(cluster_tracker(rq->cluster));
+	if (add_pins_keep_parts(&add->pins))
+		http_ask(rq, cluster_request_new(CLUSTER_AWAIT_UPLOADS), on_parts_recorded);
+	else
+		end_with(add, 0, NULL);
 }
 
 static int add_pin(struct add *add)

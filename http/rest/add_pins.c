@@ -1,11 +1,13 @@
 #include "http/rest/add_pins.h"
 
+#include <assert.h>
 #include <errno.h>
 
 #include "cluster/context/options.h"
 #include "cluster/pins/uploads.h"
 #include "http/internal.h"
 #include "ipfs/kubo_add.h"
+#include "store/holes.h"
 
 #define UNPIN_MS 3000 /* for one call, which a shutdown waits for */
 
@@ -79,6 +81,7 @@ static void on_tree(void *arg, int status, const struct err *e)
 {
 	struct add_pins *pins = arg;
 
+	add_pins_next(pins)->is_partial = status == -ENOENT;
 	if (status == -ENOENT) {
 		on_pinned(pins, 0, NULL);
 		return;
@@ -90,12 +93,26 @@ static void on_tree(void *arg, int status, const struct err *e)
 		pins->done(pins->arg, status, e);
 }
 
+static bool may_have_holes(const struct add_pins *pins, const struct cid *root)
+{
+	struct partial_copy copy;
+	struct store_txn *txn;
+	int r = store_read(cluster_store(pins->cluster), &txn);
+
+	if (r < 0)
+		return true;
+	r = holes_get_copy(txn, root, &copy);
+	store_read_end(txn);
+	return r != -ENOENT;
+}
+
 static void on_recursive(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct add_pins *pins = arg;
 	struct add_root *root = status < 0 ? NULL : add_pins_next(pins);
 
 	if (status == 0 && kind == KUBO_RECURSIVE) {
+		root->is_partial = pins->may_be_partial && may_have_holes(pins, &root->cid);
 		/* Another request can have pinned the same content. */
 		root->ours = uploads_owns(pins->cluster, &root->cid);
 		if (root->ours)
@@ -167,6 +184,45 @@ void add_pins_end(struct add_pins *pins)
 	buf_reset(&pins->roots);
 }
 
+/* ---- parts; each CAR file has one root and one guard, with the same index ---- */
+
+static const struct cid *guard_at(const struct add_pins *pins, size_t index)
+{
+	assert(index < pins->guards.len / sizeof(struct cid));
+	return (const struct cid *)(const void *)pins->guards.data + index;
+}
+
+bool add_pins_keep_parts(struct add_pins *pins)
+{
+	const struct add_root *roots;
+	const size_t n = add_pins_roots(pins, &roots);
+	bool has_parts = false;
+
+	if (!pins->may_be_partial || !uploads_keeps_parts(pins->cluster))
+		return false;
+	for (size_t i = 0; i < n; i++) {
+		if (roots[i].is_partial)
+			uploads_add_part(pins->cluster, &roots[i].cid, guard_at(pins, i));
+		has_parts |= roots[i].is_partial;
+	}
+	return has_parts;
+}
+
+int add_pins_check_parts(const struct add_pins *pins, struct err *e)
+{
+	const struct add_root *roots;
+	const size_t n = add_pins_roots(pins, &roots);
+
+	for (size_t i = 0; i < n; i++)
+		if (roots[i].is_partial && !uploads_is_part(pins->cluster, guard_at(pins, i)))
+			return err_set(
+			    e, -EIO,
+			    "cannot keep this part of %.200s, because the store has not "
+			    "recorded it: see health/problems, and upload the part again",
+			    cid_text(&roots[i].cid).s);
+	return 0;
+}
+
 /* ---- guards ----
  * With unpin_disable the tracker unpins nothing. But the option is for the pins of users, and the
  * guards are not among them: they are unpinned here. */
@@ -176,7 +232,7 @@ static void next_guard(struct add_pins *pins);
 static void on_unpinned(void *arg, int status, const struct err *e)
 {
 	struct add_pins *pins = arg;
-	const struct cid *guard = (const struct cid *)(const void *)pins->guards.data + pins->next;
+	const struct cid *guard = guard_at(pins, pins->next);
 
 	if (status == 0 || status == -ENOENT)
 		uploads_forget(pins->cluster, guard, 1);
@@ -194,11 +250,12 @@ static void next_guard(struct add_pins *pins)
 
 	if (pins->front->stopping)
 		n = pins->next; /* the others remain in the list of unpins */
-	if (pins->next < n && uploads_may_unpin(pins->cluster, &guards[pins->next]) &&
-	    kubo_pin_rm(pins->kubo, &guards[pins->next], on_unpinned, pins, NULL) == 0)
-		return;
-	if (pins->next < n)
-		uploads_end(pins->cluster, &guards[pins->next], n - pins->next);
+	for (; pins->next < n; pins->next++) {
+		if (uploads_may_unpin(pins->cluster, &guards[pins->next]) &&
+		    kubo_pin_rm(pins->kubo, &guards[pins->next], on_unpinned, pins, NULL) == 0)
+			return;
+		uploads_end(pins->cluster, &guards[pins->next], 1);
+	}
 	kubo_close(pins->kubo, pins->ended, pins->arg);
 }
 

@@ -3,7 +3,8 @@
  *  1. During the upload, Kubo pins guards (add_form.h). A guard is a folder around the content. It
  *     contains a random name, so its pin cannot replace an existing pin of a user.
  *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content. These pins
- *     protect the content once the guards are unpinned.
+ *     protect the content once the guards are unpinned. The guard of a CAR file whose tree is
+ *     incomplete can stay as a part (store/parts.h) instead.
  *
  * Temporary pins are reference-counted. When the last reference is dropped, the tracker removes the
  * pin from Kubo, unless the cluster needs the content there. The tracker (cluster/tracker/) is the
@@ -25,7 +26,8 @@
 
 struct add_root {
 	struct cid cid;
-	bool ours; /* Kubo's pin is a temporary one, to which this upload holds a reference */
+	bool ours;       /* Kubo's pin is a temporary one, to which this upload holds a reference */
+	bool is_partial; /* add_pins_secure has found that Kubo lacks blocks of the tree. */
 };
 
 struct add_pins {
@@ -63,6 +65,14 @@ void add_pins_secure(struct add_pins *pins, kubo_done done, void *arg);
  * pinset. That request drops the extra references when it ends. They are needed because the HTTP
  * client may disconnect while the request runs, and the upload then drops its own references. */
 void add_pins_lend(const struct add_pins *pins);
+
+/* Turns the CAR files whose trees are incomplete into parts, after the cluster has pinned the
+ * roots. Returns whether there are any. The caller then posts CLUSTER_AWAIT_UPLOADS, and afterwards
+ * calls add_pins_check_parts. */
+bool add_pins_keep_parts(struct add_pins *pins);
+
+/* Returns 0 if the store has got all these parts, and otherwise -EIO. */
+int add_pins_check_parts(const struct add_pins *pins, struct err *e);
 
 /* Drops the upload's references to the roots. The tracker then unpins from Kubo those that the
  * cluster does not need. */

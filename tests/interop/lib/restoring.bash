@@ -108,3 +108,19 @@ make_present() {
 	jq -r '.earlier[].command' "$M/archive/result" | sh -ex
 	sync "$F1"
 }
+
+# has_blocks N CID...: whether the Kubo of host N has these blocks.
+has_blocks() {
+	local cid
+	for cid in "${@:2}"; do
+		kubo_on "$1" "block/stat?offline=true&arg=$cid" | grep Size || return
+	done
+}
+
+# collects N: whether a collection that pinfs starts on host N frees garbage. It waits for the end.
+collects() {
+	local garbage
+	garbage=$(kubo_add "$1" "garbage $RANDOM")
+	on "$1" curl -s -m $((60 * PINFS_SLOW)) -X POST 'http://127.0.0.1:9094/ipfs/gc?local=true'
+	! has_blocks "$1" "$garbage"
+}
