@@ -12,11 +12,13 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/members/privacy.h"
 #include "cluster/members/seen.h"
+#include "cluster/members/supply.h"
 #include "cluster/members/trust.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/go_peers.h"
 #include "cluster/pins/latest.h"
 #include "cluster/pins/uploads.h"
+#include "cluster/pins/verdicts.h"
 #include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dismissals.h"
@@ -165,6 +167,16 @@ static bool is_private(void *arg)
 	return privacy_has_key(arg);
 }
 
+static bool ask_for_blocks(void *arg, struct block_question *question)
+{
+	return supply_answer_question(arg, question);
+}
+
+static void on_holes_changed(void *arg)
+{
+	verdicts_note_holes(arg);
+}
+
 struct tracker_events events_of_tracker(struct cluster *cluster)
 {
 	return (struct tracker_events){ .changed = on_status,
@@ -175,6 +187,8 @@ struct tracker_events events_of_tracker(struct cluster *cluster)
 					.is_behind = is_behind,
 					.is_dismissed = is_dismissed,
 					.is_private = is_private,
+					.ask_for_blocks = ask_for_blocks,
+					.holes_changed = on_holes_changed,
 					.arg = cluster };
 }
 
@@ -201,6 +215,8 @@ static void on_alive(void *arg, const struct peerid *peer, bool alive)
 
 	if (!alive)
 		seen_save(arg);
+	else
+		seen_note_return(arg, peer);
 	if (!is_reported(arg, peer))
 		return;
 	cluster_peer_name(arg, peer, name);
@@ -227,6 +243,8 @@ static void on_connected(void *arg, const struct peerid *peer, const char *agent
 	struct cluster *cluster = arg;
 
 	go_peers_note(cluster, peer, agent);
+	if (cluster_is_participant(cluster, peer))
+		verdicts_note_news(cluster);
 	if (cluster->hooks.connected)
 		cluster->hooks.connected(cluster->hooks.arg);
 	trust_forget(cluster, peer);

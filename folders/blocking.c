@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "cluster/members/hole_match.h"
 #include "cluster/members/session.h"
 #include "cluster/rpc/query.h"
 #include "folders/internal.h"
@@ -13,6 +14,16 @@
 
 #define SHUTDOWN_CHECK_MS 100 /* how often a waiting thread checks for the shutdown */
 
+/* The arguments of the functions that use call_on_loop. */
+union call_arguments {
+	bool proves;
+	struct cid block;
+	struct {
+		struct peerid holder;
+		struct cid cid;
+	} copy;
+};
+
 /* What a waiting thread and the answer to its request share. The thread can give up before the
  * answer arrives, so the last of the two frees the request and this structure. */
 struct blocking_answer {
@@ -20,11 +31,11 @@ struct blocking_answer {
 	sem_t arrived;
 	bool has_arrived; /* The waiting thread has taken @arrived. */
 	int status;
-	/* blocking_session has no request, but these members. */
+	/* call_on_loop has no request, but these members. */
 	struct mbox_msg msg;
 	struct cluster *cluster;
-	bool proves;
-	uint64_t session;
+	union call_arguments arguments;
+	uint64_t value;
 	atomic_int references;
 };
 
@@ -127,36 +138,84 @@ bool blocking_pause(struct folders *folders, int64_t ms)
 	return !atomic_load(&folders->is_drained);
 }
 
-static void on_session(void *arg, uint64_t session)
+/* ---- calls without a request ---- */
+
+static void give_value(void *arg, uint64_t value)
 {
 	struct blocking_answer *answer = arg;
 
-	answer->session = session;
+	answer->value = value;
 	sem_post(&answer->arrived);
 	blocking_release(answer);
 }
 
-/* Runs on the loop's thread. */
+/* Runs @start on the loop's thread, and waits for give_value. Returns 0 during the shutdown, or if
+ * memory is short. */
+static uint64_t call_on_loop(struct folders *folders, void (*start)(struct mbox_msg *msg),
+			     const union call_arguments *arguments)
+{
+	struct blocking_answer *answer = atomic_load(&folders->is_drained) ? NULL : answer_new();
+	uint64_t value;
+
+	if (!answer)
+		return 0;
+	answer->msg.fn = start;
+	answer->cluster = folders->cluster;
+	answer->arguments = *arguments;
+	mbox_post(folders->cluster->opt.mbox, &answer->msg);
+	blocking_wait(folders, answer, INT64_MAX);
+	value = answer->has_arrived ? answer->value : 0;
+	blocking_release(answer);
+	return value;
+}
+
 static void find_session(struct mbox_msg *msg)
 {
 	struct blocking_answer *answer = container_of(msg, struct blocking_answer, msg);
 
-	session_find(answer->cluster, answer->proves, on_session, answer);
+	session_find(answer->cluster, answer->arguments.proves, give_value, answer);
 }
 
 uint64_t blocking_session(struct folders *folders, bool proves)
 {
-	struct blocking_answer *answer = atomic_load(&folders->is_drained) ? NULL : answer_new();
-	uint64_t session;
+	return call_on_loop(folders, find_session, &(union call_arguments){ .proves = proves });
+}
 
-	if (!answer)
-		return 0;
-	answer->msg.fn = find_session;
-	answer->cluster = folders->cluster;
-	answer->proves = proves;
-	mbox_post(folders->cluster->opt.mbox, &answer->msg);
-	blocking_wait(folders, answer, INT64_MAX);
-	session = answer->has_arrived ? answer->session : 0;
-	blocking_release(answer);
-	return session;
+static void on_block_found(void *arg, enum block_reach reach)
+{
+	give_value(arg, reach);
+}
+
+static void find_block(struct mbox_msg *msg)
+{
+	struct blocking_answer *answer = container_of(msg, struct blocking_answer, msg);
+
+	if (!supply_find_block(answer->cluster, &answer->arguments.block, on_block_found, answer))
+		give_value(answer, BLOCK_MAY_ARRIVE);
+}
+
+enum block_reach blocking_find_block(struct folders *folders, const struct cid *block)
+{
+	return (enum block_reach)call_on_loop(folders, find_block,
+					      &(union call_arguments){ .block = *block });
+}
+
+static void on_compared(void *arg, bool matches)
+{
+	give_value(arg, matches);
+}
+
+static void compare_holes(struct mbox_msg *msg)
+{
+	struct blocking_answer *answer = container_of(msg, struct blocking_answer, msg);
+
+	hole_match_start(answer->cluster, &answer->arguments.copy.holder,
+			 &answer->arguments.copy.cid, NULL, on_compared, answer);
+}
+
+bool blocking_holes_match(struct folders *folders, const struct peerid *holder,
+			  const struct cid *cid)
+{
+	return call_on_loop(folders, compare_holes,
+			    &(union call_arguments){ .copy = { *holder, *cid } });
 }

@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/members/supply.h"
+
 struct blocking_answer;
 struct cluster_replies;
 struct cluster_request;
@@ -20,6 +22,13 @@ int blocking_request(struct folders *folders, struct cluster_request *rq, struct
 /* Waits for session_find (cluster/members/session.h), and returns the number of the session.
  * Returns 0 during the shutdown, or if memory is short. */
 uint64_t blocking_session(struct folders *folders, bool proves);
+
+/* Waits for supply_find_block, which can take a few seconds. */
+enum block_reach blocking_find_block(struct folders *folders, const struct cid *block);
+
+/* Returns whether the partial copy of @cid on @holder matches (cluster/members/hole_match.h). */
+bool blocking_holes_match(struct folders *folders, const struct peerid *holder,
+			  const struct cid *cid);
 
 /* Waits for @ms milliseconds, and returns true. Returns false as soon as the peer shuts down. */
 bool blocking_pause(struct folders *folders, int64_t ms);

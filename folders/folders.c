@@ -158,6 +158,7 @@ static void set_hooks(struct folders *folders)
 					     .add_to_ping = add_to_ping,
 					     .ping = on_ping,
 					     .counts = count_names,
+					     .silence_days = folders->versions_days,
 					     .retain_start = versions_retain_start,
 					     .retain_pin = versions_retain_pin,
 					     .import_new = import_folders_new,

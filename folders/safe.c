@@ -5,8 +5,10 @@
 #include <stdlib.h>
 
 #include "cluster/members/no_copies.h"
+#include "cluster/pins/pin_status.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/rpc/query.h"
+#include "cluster/rpc/replies.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
@@ -19,7 +21,8 @@
 #define WAIT_MS 500                /* A query that takes longer is late. */
 #define FORGET_MS (10 * 60 * 1000) /* how long a version is remembered after its last check */
 
-/* The queries for one version. The version is remembered if a query was late or has failed. */
+/* The queries for one version. The version is remembered if a query was late, has failed, or has
+ * found a partial copy. */
 struct check {
 	struct list link;
 	struct cid cid;
@@ -34,6 +37,9 @@ struct check {
 	 */
 	int result;
 	struct err error;
+	/* struct peerid: the other holders that had a usable partial copy at the previous query. */
+	struct buf usable;
+	int64_t partial_ms; /* since when a partial copy has got no content, or 0 */
 };
 
 struct safe {
@@ -129,6 +135,7 @@ static void check_free(struct check *check)
 {
 	if (check->query)
 		blocking_release(check->query);
+	buf_deinit(&check->usable);
 	free(check);
 }
 
@@ -173,7 +180,7 @@ static struct check *take(struct folders *folders, const struct cid *cid)
 /* Puts @check into the list, or frees it if a later check does not need it. */
 static void put_back(struct folders *folders, struct check *check)
 {
-	if (!check->was_late && check->result >= 0) {
+	if (!check->was_late && check->result >= 0 && check->partial_ms == 0) {
 		check_free(check);
 		return;
 	}
@@ -181,6 +188,58 @@ static void put_back(struct folders *folders, struct check *check)
 	check->used_ms = clock_mono_ms();
 	list_add_tail(&folders->safe->checks, &check->link);
 	pthread_mutex_unlock(&folders->lock);
+}
+
+/* ---- partial copies ---- */
+
+static struct rpc_copy own_copy(struct folders *folders, const struct cid *cid)
+{
+	struct rpc_copy copy = { .partial = COPY_PARTIAL_NONE };
+	struct store_txn *txn;
+
+	if (store_read(folders->cluster->opt.store, &txn) == 0) {
+		cluster_describe_copy(folders->cluster, txn, cid, &copy);
+		store_read_end(txn);
+	}
+	return copy;
+}
+
+/* Lists the usable copies in @replies. A copy with holes has the status pin_error after a few
+ * seconds, but like any fetch, it has failed only after pin_timeout without progress. */
+static void note_partial_copies(struct folders *folders, struct check *check,
+				struct cluster_replies *replies)
+{
+	const struct cluster_options *opt = &folders->cluster->opt;
+	const struct rpc_pin_info own = { .peer = opt->self,
+					  .copy = own_copy(folders, &check->cid) };
+	const int64_t now_ms = clock_mono_ms();
+	struct rpc_pin_info info;
+
+	for (size_t at = 0; replies_next(replies, &check->cid, &own, &at, &info);) {
+		if (info.copy.partial == COPY_PARTIAL_NONE)
+			continue;
+		if (info.copy.partial == COPY_PARTIAL_USABLE &&
+		    !peerid_equal(&info.peer, &opt->self))
+			buf_append(&check->usable, &info.peer, sizeof(info.peer));
+		if (check->partial_ms == 0 ||
+		    (info.copy.step == COPY_STEP_FETCHING && info.copy.rate > 0))
+			check->partial_ms = now_ms;
+		if (check->result == -EIO &&
+		    now_ms - check->partial_ms < opt->kubo_config->pin_timeout_ms) {
+			check->result = 0;
+			check->error = (struct err){ 0 };
+		}
+	}
+}
+
+static bool has_matching_holder(struct folders *folders, const struct check *check)
+{
+	const struct peerid *holders = (const void *)check->usable.data;
+
+	for (size_t i = 0; i < check->usable.len / sizeof(*holders); i++)
+		if (blocking_holes_match(folders, &holders[i], &check->cid))
+			return true;
+	return false;
 }
 
 /* ---- checking ---- */
@@ -209,6 +268,9 @@ static void end_query(struct folders *folders, struct check *check, bool is_awai
 	check->result = blocking_result(check->query, &replies, &check->error);
 	if (check->result == 0)
 		check->result = is_held(folders, &check->cid, replies, is_awaited, &check->error);
+	buf_reset(&check->usable);
+	if (check->result != 1 && replies)
+		note_partial_copies(folders, check, replies);
 	if (check->result == 0 && replies && is_awaited)
 		waits_note(folders, &check->cid, replies);
 	cluster_replies_free(replies);
@@ -234,12 +296,16 @@ int safe_check(struct folders *folders, const struct cid *cid, struct err *e)
 
 	if (r != 0)
 		return r;
+	if (own_copy(folders, cid).partial == COPY_PARTIAL_USABLE &&
+	    blocking_holes_match(folders, &folders->cluster->opt.self, cid))
+		return SAFE_WITH_HOLES;
 	check = take(folders, cid);
 	if (!check)
 		return err_sys(e, -ENOMEM, "cannot ask the peer");
 	ask_holders(folders, check);
-	r = check->result;
-	*e = check->error;
+	r = has_matching_holder(folders, check) ? SAFE_WITH_HOLES : check->result;
+	if (r != SAFE_WITH_HOLES)
+		*e = check->error;
 	put_back(folders, check);
 	return r;
 }
@@ -253,7 +319,7 @@ bool safe_is_known(struct folders *folders, const struct cid *cid)
 		return false;
 	if (check->query && blocking_wait(folders, check->query, 0))
 		end_query(folders, check, false);
-	is_safe = check->result == 1;
+	is_safe = check->result == 1 || check->usable.len > 0;
 	if (!is_safe && clock_mono_ms() >= check->late_ms)
 		begin_query(folders, check);
 	check->was_late = true;

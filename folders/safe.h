@@ -11,6 +11,11 @@
 
 #include <stdbool.h>
 
+/* A result of safe_check: a holder has a usable copy, and this peer's Kubo has none of its holes.
+ * Kubo was searched during that very call, so blocks that it has afterwards without a new upload
+ * are on the holder too. */
+#define SAFE_WITH_HOLES 2
+
 struct cid;
 struct err;
 struct folders;
@@ -25,12 +30,13 @@ void safe_free(struct folders *folders);
  * thread. */
 void safe_tick(struct folders *folders);
 
-/* Implements content_cluster.is_safe: returns 1 if the version @cid is safe, 0 if it is not safe
- * yet, or -errno. While a query is late, the function repeats the result of the previous query for
- * @cid, or returns 0 if there was none. Blocks for up to half a second, so only worker threads call
- * it. */
+/* Implements content_cluster.is_safe: returns 1 if the version @cid is safe, SAFE_WITH_HOLES, 0 if
+ * it is not safe yet, or -errno. While a query is late, the function repeats the result of the
+ * previous query for
+ * @cid, or returns 0 if there was none. Blocks for up to half a second, and while holes are
+ * compared, so only worker threads call it. */
 int safe_check(struct folders *folders, const struct cid *cid, struct err *e);
 
-/* Implements content_cluster.is_known_safe. It never blocks, and starts at most two queries a
- * second for one version. Any thread may call it. */
+/* Implements content_cluster.is_known_safe, for which any usable copy suffices. It never blocks,
+ * and starts at most two queries a second for one version. Any thread may call it. */
 bool safe_is_known(struct folders *folders, const struct cid *cid);

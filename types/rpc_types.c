@@ -44,6 +44,7 @@ static const struct mp_field copy_fields[] = {
 	MP_VALUE("b", struct rpc_copy, bytes, MP_UINT),
 	MP_VALUE("l", struct rpc_copy, bytes_left, MP_UINT),
 	MP_VALUE("r", struct rpc_copy, rate, MP_UINT),
+	MP_VALUE("p", struct rpc_copy, partial, MP_UINT32),
 	{ 0 },
 };
 

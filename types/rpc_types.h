@@ -73,10 +73,19 @@ enum copy_step {
 	COPY_STEP_NR
 };
 
+/* Whether a holder has the root of a pin, but holes below it (store/holes.h). The numbers are sent
+ * to other peers. */
+enum copy_partial {
+	COPY_PARTIAL_NONE,
+	COPY_PARTIAL_WAITING,
+	COPY_PARTIAL_USABLE, /* The copy is also current, and the holder's Kubo works. */
+};
+
 /* What only pinfs reports about its copy of a pin. A value that is unknown is 0. */
 struct rpc_copy {
 	int64_t checked_s; /* Each block was hashed at this Unix time or later. */
 	uint32_t step;     /* an enum copy_step, or a number that only a later release knows */
+	uint32_t partial;  /* an enum copy_partial */
 	/* The progress of @step: bytes done, at most how many follow, and bytes per second. */
 	uint64_t bytes, bytes_left, rate;
 };

@@ -115,6 +115,7 @@ struct cluster {
 	struct spot_check *spot_check;
 	struct trust *trust;
 	struct uploads *uploads;
+	struct verdicts *verdicts;
 };
 
 /* A pending call to Kubo that is cancelled when the peer shuts down. */

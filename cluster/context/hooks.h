@@ -27,6 +27,8 @@ struct cluster_hooks {
 	void (*pin_changed)(void *arg, uint64_t serial, bool removed);
 	/* Reports that any pin may have changed, for example by an import. */
 	void (*all_changed)(void *arg);
+	/* Reports that a partial copy (store/holes.h) has changed, or the verdict about a hole. */
+	void (*holes_changed)(void *arg);
 
 	/* Reports a new connection to another peer. */
 	void (*connected)(void *arg);
@@ -39,6 +41,13 @@ struct cluster_hooks {
 	 * that renders the metrics, in its read transaction @txn. */
 	void (*counts)(void *arg, const struct store_txn *txn, uint64_t *ret_unstored,
 		       uint64_t *ret_unshared);
+
+	/* Returns whether Kubo may be about to get blocks again that it has lost. This peer then
+	 * denies no block. */
+	bool (*is_resending)(void *arg);
+	/* A hole waits for a silent member for this many days of running time. With 0, it waits
+	 * without a limit. */
+	int32_t silence_days;
 
 	/* ---- requests with cluster_change.retains. Set both hooks or neither ---- */
 

@@ -6,6 +6,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/copy_rule.h"
+#include "cluster/members/hole_match.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
@@ -121,6 +122,60 @@ static void forget_times(struct confirms *all)
 
 /* ---- asking ---- */
 
+static void end_wait(struct confirms *all)
+{
+	assert(all->open > 0);
+	if (--all->open > 0)
+		return;
+	forget_times(all);
+	all->done(all->arg);
+}
+
+static bool shares_kubo(const struct confirm *question, const struct rpc_pin_info *info)
+{
+	return info->ipfs_peer.len > 0 && peerid_equal(&info->ipfs_peer, &question->all->kubo);
+}
+
+static bool has_given_up(const struct rpc_pin_info *info)
+{
+	return info->status == STATUS_PIN_ERROR && info->attempts >= CONFIRM_ATTEMPTS;
+}
+
+/* A holder whose partial copy is being compared. */
+struct partial_holder {
+	struct confirm *question;
+	bool shares_kubo, has_given_up;
+};
+
+static void on_compared(void *arg, bool matches)
+{
+	struct partial_holder *holder = arg;
+	struct confirm *question = holder->question;
+
+	question->pinned += matches;
+	question->shared |= matches && holder->shares_kubo;
+	question->missing += !matches && !holder->has_given_up;
+	free(holder);
+	end_wait(question->all);
+}
+
+static void compare_holes(struct confirm *question, const struct peerid *peer,
+			  const struct rpc_pin_info *info)
+{
+	struct partial_holder *holder = malloc(sizeof(*holder));
+
+	if (!holder) {
+		question->missing++;
+		return;
+	}
+	*holder =
+	    (struct partial_holder){ question, shares_kubo(question, info), has_given_up(info) };
+	question->all->open++;
+	hole_match_start(question->all->cluster, peer, &question->cid,
+			 cid_defined(&question->replaced) ? &question->replaced : NULL, on_compared,
+			 holder);
+}
+
 static void take_answer(struct confirm *question, const struct survey_peer *holder)
 {
 	struct bump bump = { .left = CONFIRM_ANSWER_MAX };
@@ -129,31 +184,24 @@ static void take_answer(struct confirm *question, const struct survey_peer *hold
 	struct rpc_pin_info info;
 	bool known = rpc_pin_info_decode(answer->data, answer->len, &bump, &info, NULL) == 0 &&
 		     cid_equal(&info.cid, &question->cid);
+	const bool is_usable = known && info.copy.partial == COPY_PARTIAL_USABLE;
 
+	question->usable += is_usable;
 	bump_free_all(bump.chunks); /* the texts of @info are not valid any more */
 	if (known && copy_judge_answer(&info) == COPY_CONFIRMED) {
 		question->pinned++;
-		question->shared |=
-		    info.ipfs_peer.len > 0 && peerid_equal(&info.ipfs_peer, &question->all->kubo);
+		question->shared |= shares_kubo(question, &info);
+	} else if (is_usable && question->accepts_holes) {
+		compare_holes(question, &holder->peer, &info);
 	} else if (holder->end == SURVEY_FORBIDDEN) {
 		question->refused++;
 		question->refusing = holder->peer;
-	} else if (!(known && info.status == STATUS_PIN_ERROR &&
-		     info.attempts >= CONFIRM_ATTEMPTS)) {
+	} else if (!known || !has_given_up(&info)) {
 		question->missing +=
 		    holder->end == SURVEY_ANSWERED ||
 		    (cluster->monitor &&
 		     monitor_is_alive(cluster->monitor, &holder->peer, clock_now_ns()));
 	}
-}
-
-static void end_wait(struct confirms *all)
-{
-	assert(all->open > 0);
-	if (--all->open > 0)
-		return;
-	forget_times(all);
-	all->done(all->arg);
 }
 
 static void on_answers(void *arg, struct survey_peer *peers, size_t n)

@@ -7,6 +7,9 @@
  * asked with PinTracker.Check, and count only when that check has ended. Go peers and earlier
  * releases lack the method, so their answer to PinTracker.Status counts.
  *
+ * A partial copy can stand in for a whole one if it lacks nothing that this peer has
+ * (hole_match.h).
+ *
  * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
  * confirms, which must not move or be cleared while answers are awaited.
  */
@@ -60,8 +63,13 @@ struct confirm {
 	uint64_t serial;
 	int64_t time;
 	bool everywhere; /* the pin is replicated on all peers */
+	/* If the caller sets this, a partial copy that matches counts in @pinned. If it is to
+	 * replace another version, the caller also names that in @replaced. */
+	bool accepts_holes;
+	struct cid replaced;
 
 	int64_t pinned; /* number of holders that have all of the content */
+	size_t usable; /* number of holders with a usable partial copy, whether or not it matches */
 	/* Number of holders that refuse to answer, because they do not trust this peer. */
 	size_t refused;
 	/* Number of holders that are up and have not pinned the content yet, but may still

@@ -64,6 +64,14 @@ bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid 
 	return link && link->is_connected;
 }
 
+void links_note_offer(struct cluster *cluster, const struct peerid *peer)
+{
+	struct member_link *link = links_find(cluster->links, peer);
+
+	if (link)
+		link->stall.has_offered = true;
+}
+
 /* Returns the link of a peer that was just heard. NULL: there is no memory. */
 static struct member_link *note_heard(struct cluster *cluster, const struct peerid *peer)
 {

@@ -51,7 +51,7 @@ static void on_answered(void *arg)
 	struct cluster *cluster = arg;
 	const struct stall_check *check = &cluster->links->check;
 	struct member_link *link = checked_member(cluster);
-	bool has_content = false;
+	bool has_content = link && link->stall.has_offered;
 
 	for (size_t i = 0; i < check->pins.n; i++)
 		has_content = has_content || check->pins.v[i].pinned > 0;
@@ -60,6 +60,7 @@ static void on_answered(void *arg)
 			 "sends nothing; reconnecting",
 			 peerid_text(&link->peer).s);
 		link->is_stalled = true;
+		link->stall.has_offered = false;
 		link->stall.doublings += link->stall.doublings < DOUBLINGS_MAX;
 		begin_pause(&link->stall);
 		links_call_kubo(cluster);

@@ -6,8 +6,9 @@
  *
  * While a pin waits for content, this module compares the bytes that Kubo has received from each
  * member before and after a pause. If a member has sent almost nothing, but reports a waiting pin
- * as `pinned`, the module sets member_link.is_stalled. links_kubo.c then closes the connection and
- * dials again. One member is checked at a time, and at most one in a second.
+ * as `pinned` or has offered a block that a fetch waits for (supply.h), the module sets
+ * member_link.is_stalled. links_kubo.c then closes the connection and dials again. One member is
+ * checked at a time, and at most one in a second.
  *
  * Only the loop's thread uses this module. Its state is part of struct links, and only the files
  * links*.c may include this header.
@@ -25,6 +26,7 @@ struct stall_watch {
 	int64_t due_ms;     /* when the next check is due */
 	bool has_bytes;     /* the last check has read @bytes */
 	uint64_t bytes;     /* the number of bytes that Kubo has received from the member's Kubo */
+	bool has_offered;   /* it has offered a block since the last reconnection */
 	unsigned doublings; /* how often the pause between two checks has been doubled */
 	size_t next_pin;    /* the position among the waiting pins at which the next check begins */
 };

@@ -8,6 +8,7 @@
 #include "cluster/members/marks.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/no_copies.h"
+#include "store/running_time.h"
 #include "util/clock.h"
 #include "util/path.h"
 
@@ -17,6 +18,8 @@
 /* While the same members stay up, their times are saved so seldom that the disk can sleep. */
 #define SAVE_MS (24 * 3600 * 1000)
 
+/* peer_entry.number is the running time in seconds since which the member has been silent, or 0 if
+ * it was up at the last save. So a crash can only make a silence seem shorter. */
 struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
@@ -71,14 +74,14 @@ struct noting {
 static bool note_ping(void *arg, const struct metric *ping)
 {
 	struct noting *update = arg;
-	const struct peer_entry heard = { .peer = ping->peer,
-					  .time_s = ping->received_ns / NS_PER_S };
+	struct peer_entry heard = { .peer = ping->peer, .time_s = ping->received_ns / NS_PER_S };
 	const struct peer_entry *known = peer_list_find(&update->cluster->seen->list, &ping->peer);
 
 	if (ping->stranger || ping->noted ||
 	    peerid_equal(&ping->peer, &update->cluster->opt.self) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
+	heard.number = known ? known->number : 0;
 	update->has_arrival |= !known || llabs(heard.time_s - known->time_s) >= 2 * NOTE_S;
 	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
@@ -153,13 +156,87 @@ void seen_tick(struct cluster *cluster)
 	buf_deinit(&update.news);
 }
 
+static int64_t running_s(const struct cluster *cluster)
+{
+	return running_time_ms(cluster->opt.store) / 1000 + 1;
+}
+
+/* A time in the future comes from a crash, or from another store. */
+static void note_silences(struct cluster *cluster)
+{
+	const int64_t now_s = running_s(cluster);
+	size_t n;
+	struct peer_entry *all = peer_list(&cluster->seen->list, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		int64_t since_s = all[i].number;
+
+		if (seen_is_up(cluster, &all[i].peer))
+			since_s = 0;
+		else if (since_s <= 0 || since_s > now_s)
+			since_s = now_s;
+		cluster->seen->is_unsaved |= since_s != all[i].number;
+		pthread_mutex_lock(&cluster->lock);
+		all[i].number = since_s;
+		pthread_mutex_unlock(&cluster->lock);
+	}
+}
+
 void seen_save(struct cluster *cluster)
 {
+	if (cluster->monitor && !cluster->opt.read_only)
+		note_silences(cluster);
+	cluster->seen->saved_ms = clock_mono_ms();
 	if (!cluster->seen->is_unsaved)
 		return;
 	cluster->seen->is_unsaved = false;
-	cluster->seen->saved_ms = clock_mono_ms();
 	peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
+}
+
+void seen_note_return(struct cluster *cluster, const struct peerid *peer)
+{
+	const struct peer_entry *known = peer_list_find(&cluster->seen->list, peer);
+
+	if (known && known->number != 0)
+		seen_save(cluster);
+}
+
+void seen_expect(struct cluster *cluster, const struct peerid *peers, size_t n)
+{
+	for (size_t i = 0; i < n && seen_had_member(cluster); i++) {
+		const struct peer_entry unheard = { .peer = peers[i] };
+
+		if (peerid_equal(&peers[i], &cluster->opt.self) ||
+		    !cluster_is_participant(cluster, &peers[i]) ||
+		    peer_list_find(&cluster->seen->list, &peers[i]))
+			continue;
+		pthread_mutex_lock(&cluster->lock);
+		buf_append(&cluster->seen->list, &unheard, sizeof(unheard));
+		pthread_mutex_unlock(&cluster->lock);
+	}
+}
+
+int seen_list_awaited(struct cluster *cluster, struct buf *out)
+{
+	const int64_t silence_s = (int64_t)cluster->hooks.silence_days * 24 * 3600;
+	const int64_t now_s = running_s(cluster);
+	size_t n;
+	const struct peer_entry *all = peer_list(&cluster->seen->list, &n);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct peerid *peer = &all[i].peer;
+		const bool is_silent =
+		    silence_s > 0 && all[i].number > 0 && now_s - all[i].number > silence_s;
+
+		if (is_silent || !cluster_is_participant(cluster, peer) ||
+		    seen_is_removed(cluster, peer))
+			continue;
+		if (all[i].number > 0)
+			running_time_note_wait(cluster->opt.store);
+		r = buf_append(out, peer, sizeof(*peer));
+	}
+	return r;
 }
 
 bool seen_is_up(const struct cluster *cluster, const struct peerid *peer)

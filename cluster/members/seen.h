@@ -65,8 +65,20 @@ int seen_new(struct cluster *cluster);
  * otherwise once a day. Called at each tick. */
 void seen_tick(struct cluster *cluster);
 
-/* Saves the list if it has changed. Call it when a member has gone down. */
+/* Notes who is silent, and saves the list if it has changed. Call it when a member has gone down.
+ */
 void seen_save(struct cluster *cluster);
+
+/* Ends the silence of @peer, which has come up. */
+void seen_note_return(struct cluster *cluster, const struct peerid *peer);
+
+/* Makes seen_list_awaited list the @n @peers, even if this peer has never heard them. Their silence
+ * begins with the next seen_save. Does nothing on a peer that has always been alone. */
+void seen_expect(struct cluster *cluster, const struct peerid *peers, size_t n);
+
+/* Appends each other member to @out, as a struct peerid, unless it has been silent for
+ * cluster_hooks.silence_days. Dates and SEEN_DAYS do not matter. Returns 0 or -ENOMEM. */
+int seen_list_awaited(struct cluster *cluster, struct buf *out);
 
 /* Frees cluster.seen, which may be NULL. */
 void seen_free(struct cluster *cluster);

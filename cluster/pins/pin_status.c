@@ -3,10 +3,12 @@
 #include <stdio.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/hole_match.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/tracker/tracker.h"
 #include "ipfs/sync_failure.h"
 #include "store/checks.h"
+#include "store/holes.h"
 #include "store/pinset.h"
 #include "store/status.h"
 #include "types/rpc_types.h"
@@ -74,6 +76,18 @@ enum copy_state cluster_own_copy(const struct cluster *cluster, enum status stat
 	return copy_judge(&own, &(struct rpc_pin_info){ .status = status }, false);
 }
 
+static enum copy_partial judge_partial(const struct cluster *cluster, const struct store_txn *txn,
+				       const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	if (holes_get_copy(txn, cid, &copy) < 0 || !copy.has_root)
+		return COPY_PARTIAL_NONE;
+	return hole_match_is_usable(txn, cid) && !cluster_own_facts(cluster).doubts_kubo
+		   ? COPY_PARTIAL_USABLE
+		   : COPY_PARTIAL_WAITING;
+}
+
 void cluster_describe_copy(const struct cluster *cluster, const struct store_txn *txn,
 			   const struct cid *cid, struct rpc_copy *ret)
 {
@@ -104,6 +118,8 @@ void cluster_describe_copy(const struct cluster *cluster, const struct store_txn
 	if (status.status == STATUS_PIN_QUEUED && ret->step != COPY_STEP_CHECKING &&
 	    ret->rate == 0 && tracker_is_collecting(cluster->tracker))
 		ret->step = COPY_STEP_COLLECTING;
+	if (status.status == STATUS_PIN_ERROR || status.status == STATUS_PIN_QUEUED)
+		ret->partial = judge_partial(cluster, txn, cid);
 }
 
 enum status cluster_unpin_status(const struct cluster *cluster, const struct unpin_row *row,

@@ -10,6 +10,8 @@
  * each holder checks it before reporting `pinned`, and a second check would read the whole folder
  * for each change.
  *
+ * A holder's partial copy counts like `pinned` if this peer has none of its holes (hole_match.h).
+ *
  * Normal path: each pass reads the handover copies from the store, in groups (handover_tick,
  * ask_some); asks the present allocations for the status of the pin
  * (confirm.c); and releases the copies that enough of them have confirmed, if the pin has
@@ -359,6 +361,7 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 	question = confirms_add_pin(&handover->group, handover->cluster, pin);
 	if (!question)
 		return 0; /* the next pass tries again */
+	question->accepts_holes = true;
 	question->serial = row.serial;
 	question->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
 	if (!is_only_passed_on(handover->cluster, txn, row.serial, pin))

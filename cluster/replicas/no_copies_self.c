@@ -9,17 +9,24 @@
 #include "cluster/members/seen.h"
 #include "cluster/pins/uploads.h"
 #include "cluster/tracker/tracker.h"
+#include "store/holes.h"
 #include "types/pin.h"
 
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e)
 {
+	struct partial_copy copy;
 	struct status_row status;
+	enum handover_state state;
 	const int r = status_get(txn, serial, &status);
 
 	if (r < 0 || status.status != STATUS_REMOTE)
 		return r;
-	switch (tracker_handover_state(&status)) {
+	state = tracker_handover_state(&status);
+	/* The holders may have what a partial copy lacks here, so it cannot stand in for them. */
+	if (state != HANDOVER_NONE && holes_get_copy(txn, &pin->cid, &copy) == 0)
+		state = HANDOVER_RELEASED;
+	switch (state) {
 	case HANDOVER_NONE:
 		uploads_end(cluster, &pin->cid, 1); /* the tracker keeps it like added content */
 		return 0;

@@ -213,8 +213,9 @@ static int add_row(struct cluster_replies *replies, const struct reply_peer *ent
 			     .attempts = info->attempts,
 			     .status = (uint8_t)info->status,
 			     .priority = info->priority,
-			     .has_copy =
-				 info->copy.checked_s != 0 || info->copy.step != COPY_STEP_NONE };
+			     .has_copy = info->copy.checked_s != 0 ||
+					 info->copy.step != COPY_STEP_NONE ||
+					 info->copy.partial != COPY_PARTIAL_NONE };
 	int e = 0;
 
 	if (replies->rows.len >= REPLIES_MAX * sizeof(row))

@@ -3,7 +3,7 @@
  * row of 32 bytes for each pin and peer. A large table is kept in a temporary file, to save memory.
  *
  * The table is filled, then sorted, and then read, by one thread at a time. Its owner frees it with
- * cluster_replies_free. Only cluster/ and archive/ may include this header.
+ * cluster_replies_free. Only cluster/, folders/ and archive/ may include this header.
  */
 #pragma once
 

@@ -212,6 +212,10 @@ void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uin
  * and replies with its status. Until the copy is found whole, `pinned` comes with an error. */
 void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
+/* Serves PinTracker.Holes: says which of the caller's blocks this peer can supply, and lists the
+ * holes of a usable copy. */
+void rpc_tracker_holes(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
+
 /* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. The
  * calling peer uses it to allocate pins where their content already is. */
 void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);

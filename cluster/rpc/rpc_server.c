@@ -32,6 +32,7 @@ static const struct gorpc_method methods[] = {
 	UNARY("IPFSConnector", "RepoStat", rpc_ipfs_repo_stat, RPC_TRUSTED),
 	UNARY("IPFSConnector", "SwarmPeers", rpc_ipfs_swarm_peers, RPC_TRUSTED),
 	UNARY("PinTracker", "Check", rpc_tracker_check, RPC_TRUSTED),
+	UNARY("PinTracker", "Holes", rpc_tracker_holes, RPC_TRUSTED),
 	STREAM("PinTracker", "Present", rpc_tracker_present, RPC_TRUSTED),
 	UNARY("PinTracker", "Recover", rpc_tracker_recover, RPC_TRUSTED),
 	UNARY("PinTracker", "Status", rpc_tracker_status, RPC_TRUSTED),

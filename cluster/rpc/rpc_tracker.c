@@ -6,8 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/hole_match.h"
 #include "cluster/members/own_check.h"
+#include "cluster/members/own_supply.h"
 #include "cluster/pins/pin_status.h"
+#include "cluster/pins/verdicts.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/safety/complete.h"
 #include "store/status.h"
@@ -42,6 +45,8 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, bool 
 		info.error = rpc_text(UNCONFIRMED);
 	else if (r == 0 && info.status == STATUS_PINNED && awaits_check)
 		info.error = rpc_text(UNCHECKED);
+	else if (r == 0 && info.copy.partial == COPY_PARTIAL_USABLE && awaits_check)
+		info.copy.partial = COPY_PARTIAL_WAITING;
 	if (r == 0)
 		r = rpc_pin_info_encode(&info, out);
 	rpc_status_deinit(&st);
@@ -129,6 +134,60 @@ void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, 
 			    check);
 	if (r != 0)
 		answer_check(check, r == 1);
+}
+
+/* ---- Holes: see supply.h and hole_match.h ---- */
+
+struct holes_call {
+	struct rpc_wait wait;
+	struct cluster *cluster;
+	struct cid copy;
+	uint64_t first;
+};
+
+static void answer_holes(void *arg, const uint8_t *supplies, size_t n)
+{
+	struct rpc_holes_reply reply = { .supplies = supplies, .n_supplies = n };
+	struct buf page = BUF_INIT(0), out = BUF_INIT(0);
+	struct holes_call *holes = arg;
+	int r = 0;
+
+	if (cid_defined(&holes->copy) && !cluster_own_facts(holes->cluster).doubts_kubo)
+		r = hole_match_read_page(holes->cluster, &holes->copy, holes->first, &page, &reply);
+	if (holes->wait.call)
+		rpc_answer(holes->wait.call, r < 0 ? r : rpc_holes_reply_encode(&reply, &out),
+			   &out);
+	buf_deinit(&page);
+	free(holes);
+}
+
+void rpc_tracker_holes(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
+{
+	const struct rpc_server *server = arg;
+	struct rpc_holes_request request;
+	struct holes_call *holes;
+	struct err e = { 0 };
+	int r = rpc_holes_request_decode(data, n, &request, &e);
+
+	if (r < 0) {
+		rpc_bad_argument(call, &e);
+		return;
+	}
+	if (request.has_news)
+		verdicts_note_news(server->cluster);
+	holes = rpc_new(call, sizeof(*holes));
+	if (!holes)
+		return;
+	holes->cluster = server->cluster;
+	holes->first = request.first;
+	cid_copy(&holes->copy, &request.copy);
+	r = own_supply_start(server->cluster, request.blocks, OWN_SUPPLY_EACH, answer_holes, holes);
+	if (r == 0) {
+		rpc_wait_begin(&holes->wait, call, NULL);
+		return;
+	}
+	free(holes);
+	rpc_fail(call, "could not look for the blocks: %s", strerror(-r));
 }
 
 /* ---- StatusAll and RecoverAllLocal send one page of statuses per iteration of the loop, as fast

@@ -245,9 +245,14 @@ static void add_question(struct unshared *unshared, const struct note *note, con
 		if (pin_is_for(pin, &peers[i]))
 			buf_append(&holders, &peers[i], sizeof(*peers));
 	if (holders.len > 0) {
+		struct confirm *question;
+
 		unshared->asked[unshared->questions.n] = *note;
-		confirms_add(&unshared->questions, &note->cid, (const void *)holders.data,
-			     holders.len / sizeof(*peers), 1);
+		question =
+		    confirms_add(&unshared->questions, &note->cid, (const void *)holders.data,
+				 holders.len / sizeof(*peers), 1);
+		if (question)
+			question->accepts_holes = true;
 	} else if (up->len > 0 && (int64_t)pin->n_allocations < pin->replication_max &&
 		   pin->n_allocations == 1) {
 		add_to_allocate(unshared, &note->cid, allocate);

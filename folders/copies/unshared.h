@@ -5,7 +5,7 @@
  *
  * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The module
  * deletes the note in any of these cases:
- *   - Another member reports that it has pinned the version.
+ *   - Another member reports that it has pinned the version, or all that this peer has of it.
  *   - The version is replaced or removed.
  *   - No other member is left that could store a copy, so seen_holders (cluster/members/seen.h)
  * returns 0. For example, all other members have left the cluster, or fetch content only on demand.

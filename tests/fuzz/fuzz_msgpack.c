@@ -11,6 +11,7 @@
 #include "cluster/tracker/tracker.h"
 #include "tests/lib/pieces.h"
 #include "tests/lib/rpc_caller.h"
+#include "types/rpc_holes.h"
 #include "types/rpc_types.h"
 
 #define OBJECT_MAX 65536
@@ -107,6 +108,22 @@ static int again_check(const uint8_t *p, size_t n, struct bump *b, struct buf *o
 	return r < 0 ? r : rpc_check_encode(&request, out);
 }
 
+static int again_holes_request(const uint8_t *p, size_t n, struct bump *b, struct buf *out)
+{
+	struct rpc_holes_request request;
+	int r = rpc_holes_request_decode(p, n, &request, NULL);
+
+	return r < 0 ? r : rpc_holes_request_encode(&request, out);
+}
+
+static int again_holes_reply(const uint8_t *p, size_t n, struct bump *b, struct buf *out)
+{
+	struct rpc_holes_reply reply;
+	int r = rpc_holes_reply_decode(p, n, &reply);
+
+	return r < 0 ? r : rpc_holes_reply_encode(&reply, out);
+}
+
 static int again_pin(const uint8_t *p, size_t n, struct bump *b, struct buf *out)
 {
 	struct pin pin;
@@ -175,8 +192,9 @@ static void check_again(again_fn again, const uint8_t *p, size_t n)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static const again_fn kinds[] = {
-		again_id,  again_info,   again_gc,      again_stat,   again_node,  again_pin,
-		again_cid, again_peerid, again_peerids, again_filter, again_check,
+		again_id,    again_info,          again_gc,          again_stat,    again_node,
+		again_pin,   again_cid,           again_peerid,      again_peerids, again_filter,
+		again_check, again_holes_request, again_holes_reply,
 	};
 	size_t size = 0, again;
 	int r;

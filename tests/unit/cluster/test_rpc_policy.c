@@ -11,9 +11,10 @@ static const char *const trusted_ones[] = {
 	"Cluster.Peers",          "Cluster.RecoverAllLocal",
 	"Cluster.RepoGCLocal",    "IPFSConnector.BlockStream",
 	"IPFSConnector.RepoStat", "IPFSConnector.SwarmPeers",
-	"PinTracker.Check",       "PinTracker.Present",
-	"PinTracker.Recover",     "PinTracker.Status",
-	"PinTracker.StatusAll",   "Cluster.PinValue",
+	"PinTracker.Check",       "PinTracker.Holes",
+	"PinTracker.Present",     "PinTracker.Recover",
+	"PinTracker.Status",      "PinTracker.StatusAll",
+	"Cluster.PinValue",
 };
 
 /* How a method is served; NULL: it is not. */

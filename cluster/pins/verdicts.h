@@ -1,0 +1,53 @@
+/*
+ * Asks the members about the holes of this peer's partial copies, and stores which of them are
+ * accepted or lost (store/holes.h). verdict_rules.h has the rules. If a reachable machine has a
+ * hole, the tracker retries.
+ *
+ * A *hearing* asks about each hole once, however many copies share it. One begins when the holes
+ * or the members change, when a member sends news, and otherwise after growing pauses. A peer
+ * without holes does nothing.
+ *
+ * Call the functions on the loop's thread, except where noted. The cluster owns the state.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "types/cid.h"
+#include "types/peerid.h"
+
+#define VERDICT_NAMED_MAX 4
+
+struct cluster;
+
+/* What the last hearing has found out about one partial copy. */
+struct verdict_summary {
+	/* The number of members that its holes wait for, and the first of them. */
+	size_t n_awaited;
+	struct peerid awaited[VERDICT_NAMED_MAX];
+	bool is_offered; /* A reachable machine has one of the holes. */
+	/* The other reachable machines with a whole copy, and with a usable partial one. They are
+	 * counted only for a pin that is no earlier version. */
+	unsigned n_whole, n_usable;
+};
+
+/* Describes the partial @copy. Returns false, with a zeroed summary, if it has had no hearing yet.
+ * Any thread may call it. */
+bool verdicts_describe(struct cluster *cluster, const struct cid *copy,
+		       struct verdict_summary *ret);
+
+/* Reports that a partial copy is new, has other holes, or is gone. */
+void verdicts_note_holes(struct cluster *cluster);
+
+/* Reports that a member may give other answers than before. */
+void verdicts_note_news(struct cluster *cluster);
+
+/* Allocates cluster.verdicts. Returns 0 or -ENOMEM. */
+int verdicts_new(struct cluster *cluster);
+
+/* Starts a hearing if one is due. Called at each tick. */
+void verdicts_tick(struct cluster *cluster);
+
+/* Frees cluster.verdicts, which may be NULL. */
+void verdicts_free(struct cluster *cluster);
