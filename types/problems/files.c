@@ -86,6 +86,36 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 			"earlier versions: {names}{if more} and others{end}. This machine keeps "
 			"its own copy from {time} for {days} days, unless you free up space here",
 	},
+	[PROBLEM_VERSION_NOT_RETURNED] = {
+		"version_not_returned", SEVERITY_ALARM,
+		"files/{name} had a version before this peer was reset that no other peer has "
+		"sent back{if more}, and so had {more} more folders{end}. This machine keeps it in "
+		"files/~versions/{version}/ for {days} days from the reset, unless you write to "
+		"ipfs/gc, which deletes it",
+		{ { ". ", "If that was intended, end these reports with: {command}",
+		    DISMISSES("version_not_returned") },
+		  { "; ",
+		    "to bring it back, and merge it with the present folder: {command}",
+		    .page = "To bring it back, and merge it with the present folder: {command}",
+		    .command = "jq -c 'select(.cid == \"{cid}\")' files/~versions/{version}.json | "
+			       "cat > batch" } },
+		.page = "{name} had a version before this machine was reset that no other machine "
+			"has sent back{if more}, and so had {more} more folders{end}. This machine "
+			"keeps it for {days} days from the reset, unless you free up space here",
+	},
+	[PROBLEM_VERSION_KEPT] = {
+		"version_kept", SEVERITY_WARNING,
+		"this machine keeps the version of files/{name} from {time} beyond its expiry, "
+		"because it may have files that are missing now",
+		{ { ". ",
+		    "Copy them before you remove what status/damaged lists. To show that version "
+		    "as files/{new_name}: {command}",
+		    .command = "jq -nc '.name = \"{new_name}\"' | cat > pins/{cid}.json" },
+		  { "; ", "to give up the kept version: {command}",
+		    .page = "To give up the kept version: {command}",
+		    .command = "echo {cid} > ipfs/release",
+		    DESTROYS("deletes the files that only this version has") } },
+	},
 	/* service.json has the secret, so the first command keeps the mode and owner of that file. */
 	[PROBLEM_VERSIONS_APART] = {
 		"versions_apart", SEVERITY_ERROR,
