@@ -11,7 +11,6 @@
 #include <string.h>
 
 #define SIDES 2
-#define ATTEMPTS_MAX 1000 /* to find a free name for a conflict copy */
 
 struct merge {
 	const struct stamping *stamping;
@@ -49,14 +48,12 @@ struct unit_merge {
 struct level {
 	struct merge *merge;
 	struct stamped_folder sides[SIDES];
-	size_t base;                /* the side whose blocks are edited */
-	struct block_stamps stamps; /* the stamps of the merged folder */
+	size_t base; /* the side whose blocks are edited */
+	struct new_folder merged;
 	struct unit_merge unit_merge;
 	struct unit_merge one_file; /* for the files of a unit that is no database */
-	struct buf stems, losers;
-	struct buf edits;
-	struct byte_map decided; /* if there are losers: the index of each edit, by its name */
-	bool has_entries;        /* one of the compared names stays */
+	struct buf stems;
+	bool has_entries; /* one of the compared names stays */
 };
 
 static const struct stamped_entry absent;
@@ -257,7 +254,7 @@ static int place_files(struct level *level)
 		one->result.files[0] = all->result.files[i];
 		for (size_t side = 0; side < SIDES; side++)
 			one->surviving[side].files[0] = all->surviving[side].files[i];
-		r = place_sides(level->merge, one, &level->losers);
+		r = place_sides(level->merge, one, &level->merged.losers);
 		all->result.files[i] = one->result.files[0];
 	}
 	return r;
@@ -290,7 +287,7 @@ static int keep_new_traces(struct merge *merge, struct unit_merge *unit_merge)
 	return 0;
 }
 
-/* Sets the result of @level->unit_merge, and adds its conflict copies to @level->losers. */
+/* Sets the result of @level->unit_merge, and adds its conflict copies to @level->merged.losers. */
 static int merge_unit(struct level *level)
 {
 	struct unit_merge *unit_merge = &level->unit_merge;
@@ -303,7 +300,8 @@ static int merge_unit(struct level *level)
 	r = units_are_separate_files(level->merge->build, unit_merge->surviving);
 	if (r < 0)
 		return r;
-	return r == 1 ? place_files(level) : place_sides(level->merge, unit_merge, &level->losers);
+	return r == 1 ? place_files(level)
+		      : place_sides(level->merge, unit_merge, &level->merged.losers);
 }
 
 /* ---- the entries of a folder ---- */
@@ -317,12 +315,12 @@ static int set_entry(struct level *level, struct entry_name name, struct stamped
 
 	level->has_entries |= is_present(entry);
 	if (was.inherits)
-		was.stamps.changed = level->stamps.rest;
+		was.stamps.changed = level->merged.stamps.rest;
 	if (has_same_link(&was, entry) &&
 	    (!is_present(entry) || entry_stamps_equal(&was.stamps, &entry->stamps)))
 		return 0;
-	r = stamped_edit_of(level->merge->build, &level->stamps, name, entry, &edit);
-	return r < 0 ? r : buf_append(&level->edits, &edit, sizeof(edit));
+	r = stamped_edit_of(level->merge->build, &level->merged.stamps, name, entry, &edit);
+	return r < 0 ? r : buf_append(&level->merged.edits, &edit, sizeof(edit));
 }
 
 static int merge_stem(struct level *level, struct entry_name stem)
@@ -348,132 +346,6 @@ static int merge_stem(struct level *level, struct entry_name stem)
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
 		r = set_entry(level, unit_merge->names[i], unit_merge->before[i][level->base],
 			      &unit_merge->result.files[i]);
-	return r;
-}
-
-/* ---- conflict copies in a folder ---- */
-
-static struct folder_edit *edit_at(const struct level *level, size_t index)
-{
-	return (struct folder_edit *)(void *)level->edits.data + index;
-}
-
-static int note_decided(struct level *level, size_t index)
-{
-	const struct folder_edit *edit = edit_at(level, index);
-	size_t *value = bump_alloc(&level->merge->build->memory, sizeof(*value));
-
-	if (!value)
-		return level->merge->build->memory.err;
-	*value = index;
-	return byte_map_put(&level->decided, edit->name, edit->name_len, value);
-}
-
-static struct folder_edit *find_edit(const struct level *level, struct entry_name name)
-{
-	const size_t *index = byte_map_get(&level->decided, name.p, name.n);
-
-	return index ? edit_at(level, *index) : NULL;
-}
-
-/* Reads the file names of a unit, and the merged folder's entries for them, into
- * @level->unit_merge. */
-static int read_result(struct level *level, struct entry_name stem)
-{
-	struct unit_merge *unit_merge = &level->unit_merge;
-	int r = 0;
-
-	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
-		const struct folder_edit *edit;
-
-		r = unit_file_name(level->merge->build, stem, i, &unit_merge->names[i]);
-		edit = r < 0 ? NULL : find_edit(level, unit_merge->names[i]);
-		if (edit)
-			unit_merge->result.files[i] = (struct stamped_entry){ .link = edit->link };
-		else if (r >= 0)
-			r = stamped_find(&level->sides[level->base], unit_merge->names[i],
-					 &unit_merge->result.files[i]);
-	}
-	return r < 0 ? r : 0;
-}
-
-static int add_copy(struct level *level, struct entry_name name, const struct link *link)
-{
-	struct merge *merge = level->merge;
-	const struct stamped_entry copy = { *link, entry_born_at(merge->stamping->stamp) };
-	struct folder_edit edit, *earlier = find_edit(level, name);
-	int r = stamped_edit_of(merge->build, &level->stamps, name, &copy, &edit);
-
-	level->has_entries = true;
-	if (r == 0 && earlier)
-		*earlier = edit;
-	if (r < 0 || earlier)
-		return r;
-	r = buf_append(&level->edits, &edit, sizeof(edit));
-	return r < 0 ? r : note_decided(level, level->edits.len / sizeof(edit) - 1);
-}
-
-/* Chooses the names of a conflict copy. Returns 0 if they are free, or 1 if they already have the
- * same files. */
-static int find_copy_names(struct level *level, const struct loser *loser)
-{
-	struct merge *merge = level->merge;
-
-	for (unsigned attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-		bool is_free = true;
-		struct entry_name stem;
-		int r = conflict_stem(merge->build, merge->result, &loser->unit, loser->stem,
-				      attempt, NAME_MAX, &stem);
-
-		if (r == 0)
-			r = read_result(level, stem);
-		if (r < 0)
-			return r;
-		for (size_t i = 0; i < UNIT_FILES; i++)
-			is_free &= !is_present(&level->unit_merge.result.files[i]);
-		r = is_free ? 0
-			    : units_are_equal(merge->build, level->unit_merge.names,
-					      &level->unit_merge.result, &loser->unit);
-		if (is_free || r != 0)
-			return r;
-	}
-	return err_set(merge->build->io->error, -EEXIST,
-		       "%.*s has %d conflict copies with the same peer name and time: remove some",
-		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
-}
-
-/* An existing conflict copy gets a new entry_stamps.born: a peer that deletes the copy concurrently
- * has not seen the additional write that it stands for. */
-static int copy_loser(struct level *level, const struct loser *loser)
-{
-	const int exists = find_copy_names(level, loser);
-	const struct unit *copy = exists == 1 ? &level->unit_merge.result : &loser->unit;
-	bool is_listed = false;
-	int r = exists < 0 ? exists : 0;
-
-	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
-		if (!is_present(&copy->files[i]))
-			continue;
-		r = add_copy(level, level->unit_merge.names[i], &copy->files[i].link);
-		if (r == 0 && !is_listed)
-			r = copies_add(level->merge->copies, &level->merge->path,
-				       level->unit_merge.names[i]);
-		is_listed = true;
-	}
-	return r;
-}
-
-static int copy_losers(struct level *level)
-{
-	const struct loser *losers = (const void *)level->losers.data;
-	const size_t n = level->losers.len / sizeof(*losers);
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && n > 0 && i < level->edits.len / sizeof(struct folder_edit);
-	     i++)
-		r = note_decided(level, i);
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = copy_loser(level, &losers[i]);
 	return r;
 }
 
@@ -518,10 +390,11 @@ static void choose_base(struct level *level)
 	const size_t dominant = dominant_side(level->merge, left->rest, right->rest);
 
 	level->base = stamp_compare(left->born, right->born) < 0;
-	level->stamps.born = stamp_later(left->born, right->born);
-	level->stamps.rest = level->merge->stamping->stamp;
+	level->merged.base = &level->sides[level->base];
+	level->merged.stamps.born = stamp_later(left->born, right->born);
+	level->merged.stamps.rest = level->merge->stamping->stamp;
 	if (stamp_equal(left->born, right->born) && dominant < SIDES)
-		level->stamps.rest = level->sides[dominant].stamps.rest;
+		level->merged.stamps.rest = level->sides[dominant].stamps.rest;
 }
 
 static int write_folder(struct level *level, const struct stamped_entry *const entries[SIDES],
@@ -534,13 +407,14 @@ static int write_folder(struct level *level, const struct stamped_entry *const e
 	if (!level->has_entries && !is_present(entries[1 - level->base]) &&
 	    other_has_seen(level->merge, level->base, base->stamps.born))
 		return 0;
-	ret->stamps = (struct entry_stamps){ .born = level->stamps.born,
+	ret->stamps = (struct entry_stamps){ .born = level->merged.stamps.born,
 					     .changed = level->merge->stamping->stamp,
 					     .edited = true };
 	attr = merge_attr(level, entries, &ret->stamps.touched);
-	return build_stamped_folder(
-	    level->merge->build, &base->link, (struct folder_edit *)(void *)level->edits.data,
-	    level->edits.len / sizeof(struct folder_edit), &attr, &level->stamps, &ret->link);
+	return build_stamped_folder(level->merge->build, &base->link,
+				    (struct folder_edit *)(void *)level->merged.edits.data,
+				    level->merged.edits.len / sizeof(struct folder_edit), &attr,
+				    &level->merged.stamps, &ret->link);
 }
 
 static int merge_entries(struct level *level, const struct stamped_entry *const entries[SIDES])
@@ -556,7 +430,8 @@ static int merge_entries(struct level *level, const struct stamped_entry *const 
 	units_of_names(&level->stems);
 	for (size_t i = 0; r == 0 && i < level->stems.len / sizeof(struct entry_name); i++)
 		r = merge_stem(level, ((struct entry_name *)(void *)level->stems.data)[i]);
-	return r < 0 ? r : copy_losers(level);
+	level->has_entries |= level->merged.losers.len > 0;
+	return r < 0 ? r : new_folder_copy_losers(&level->merged);
 }
 
 static int extend_path(struct merge *merge, struct entry_name folder)
@@ -576,6 +451,8 @@ static int merge_new_pair(struct merge *merge, const struct stamped_entry *const
 	if (!level)
 		return -ENOMEM;
 	level->merge = merge;
+	level->merged =
+	    (struct new_folder){ merge->stamping, merge->result, merge->copies, &merge->path };
 	ret->copies.folder_len = merge->path.len;
 	ret->copies.from = merge->copies->paths.len;
 	merge->depth++;
@@ -586,10 +463,8 @@ static int merge_new_pair(struct merge *merge, const struct stamped_entry *const
 	ret->copies.end = merge->copies->paths.len;
 	for (size_t side = 0; side < SIDES; side++)
 		stamped_close(&level->sides[side]);
-	byte_map_deinit(&level->decided);
 	buf_deinit(&level->stems);
-	buf_deinit(&level->losers);
-	buf_deinit(&level->edits);
+	new_folder_deinit(&level->merged);
 	free(level);
 	return r;
 }

@@ -70,6 +70,30 @@ struct loser {
 	struct unit unit;
 };
 
+/* A folder that is being written, and that can get conflict copies. */
+struct new_folder {
+	const struct stamping *stamping;
+	const struct version_vector *seen; /* It has the peer names for conflict_stem. */
+	struct copies *copies;
+	const struct buf *path;      /* It is empty, or ends with a slash. */
+	struct stamped_folder *base; /* the folder to which @edits apply */
+	struct block_stamps stamps;
+	struct buf edits;  /* struct folder_edit */
+	struct buf losers; /* struct loser */
+
+	/* private */
+	struct byte_map decided; /* the index of each edit, by its name */
+	struct entry_name names[UNIT_FILES];
+	struct unit found;
+};
+
+/* Adds the edits that make a conflict copy of each loser, and lists the copies. Call it once, after
+ * all other edits. Returns 0 or -errno. */
+int new_folder_copy_losers(struct new_folder *folder);
+
+/* Frees the edits and the losers. */
+void new_folder_deinit(struct new_folder *folder);
+
 /* Merges @other into the version with @vector and @root, and adds its new conflict copies to
  * @copies. Appends a struct loser to @losers if one of the two roots becomes a conflict copy.
  * Returns 0 or -errno. */

@@ -12,6 +12,7 @@
 #include "util/utf8.h"
 
 #define SUFFIX_MAX (sizeof("-journal") - 1) /* the longest of unit_suffixes */
+#define ATTEMPTS_MAX 1000                   /* to find a free name for a conflict copy */
 #define TAG_MAX (VERSION_VECTOR_HOST_MAX + 64)
 /* New conflict copies are listed up to this size. That is far more than a version vector keeps,
  * because the merge with a further head can delete some. */
@@ -220,4 +221,130 @@ bool conflict_tag_find(const char *name, struct conflict_tag *ret)
 		end += 1 + strspn(end + 1, "0123456789");
 	*ret = (struct conflict_tag){ start, end, host, (size_t)(time - host) };
 	return true;
+}
+
+/* ---- conflict copies in a folder ---- */
+
+static struct folder_edit *edit_at(const struct new_folder *folder, size_t index)
+{
+	return (struct folder_edit *)(void *)folder->edits.data + index;
+}
+
+static int note_decided(struct new_folder *folder, size_t index)
+{
+	const struct folder_edit *edit = edit_at(folder, index);
+	size_t *value = bump_alloc(&folder->stamping->build->memory, sizeof(*value));
+
+	if (!value)
+		return folder->stamping->build->memory.err;
+	*value = index;
+	return byte_map_put(&folder->decided, edit->name, edit->name_len, value);
+}
+
+static struct folder_edit *find_edit(const struct new_folder *folder, struct entry_name name)
+{
+	const size_t *index = byte_map_get(&folder->decided, name.p, name.n);
+
+	return index ? edit_at(folder, *index) : NULL;
+}
+
+/* Reads the file names of a unit, and the new folder's entries for them, into
+ * @folder->names and @folder->found. */
+static int read_result(struct new_folder *folder, struct entry_name stem)
+{
+	int r = 0;
+
+	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+		const struct folder_edit *edit;
+
+		r = unit_file_name(folder->stamping->build, stem, i, &folder->names[i]);
+		edit = r < 0 ? NULL : find_edit(folder, folder->names[i]);
+		if (edit)
+			folder->found.files[i] = (struct stamped_entry){ .link = edit->link };
+		else if (r >= 0)
+			r = stamped_find(folder->base, folder->names[i], &folder->found.files[i]);
+	}
+	return r < 0 ? r : 0;
+}
+
+static int add_copy(struct new_folder *folder, struct entry_name name, const struct link *link)
+{
+	const struct stamped_entry copy = { *link, entry_born_at(folder->stamping->stamp) };
+	struct folder_edit edit, *earlier = find_edit(folder, name);
+	int r = stamped_edit_of(folder->stamping->build, &folder->stamps, name, &copy, &edit);
+
+	if (r == 0 && earlier)
+		*earlier = edit;
+	if (r < 0 || earlier)
+		return r;
+	r = buf_append(&folder->edits, &edit, sizeof(edit));
+	return r < 0 ? r : note_decided(folder, folder->edits.len / sizeof(edit) - 1);
+}
+
+/* Chooses the names of a conflict copy. Returns 0 if they are free, or 1 if they already have the
+ * same files. */
+static int find_copy_names(struct new_folder *folder, const struct loser *loser)
+{
+	for (unsigned attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+		bool is_free = true;
+		struct entry_name stem;
+		int r = conflict_stem(folder->stamping->build, folder->seen, &loser->unit,
+				      loser->stem, attempt, NAME_MAX, &stem);
+
+		if (r == 0)
+			r = read_result(folder, stem);
+		if (r < 0)
+			return r;
+		for (size_t i = 0; i < UNIT_FILES; i++)
+			is_free &= !is_present(&folder->found.files[i]);
+		r = is_free ? 0
+			    : units_are_equal(folder->stamping->build, folder->names,
+					      &folder->found, &loser->unit);
+		if (is_free || r != 0)
+			return r;
+	}
+	return err_set(folder->stamping->build->io->error, -EEXIST,
+		       "%.*s has %d conflict copies with the same peer name and time: remove some",
+		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
+}
+
+/* An existing conflict copy gets a new entry_stamps.born: a peer that deletes the copy concurrently
+ * has not seen the additional write that it stands for. */
+static int copy_loser(struct new_folder *folder, const struct loser *loser)
+{
+	const int exists = find_copy_names(folder, loser);
+	const struct unit *copy = exists == 1 ? &folder->found : &loser->unit;
+	bool is_listed = false;
+	int r = exists < 0 ? exists : 0;
+
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
+		if (!is_present(&copy->files[i]))
+			continue;
+		r = add_copy(folder, folder->names[i], &copy->files[i].link);
+		if (r == 0 && !is_listed)
+			r = copies_add(folder->copies, folder->path, folder->names[i]);
+		is_listed = true;
+	}
+	return r;
+}
+
+int new_folder_copy_losers(struct new_folder *folder)
+{
+	const struct loser *losers = (const void *)folder->losers.data;
+	const size_t n = folder->losers.len / sizeof(*losers);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && n > 0 && i < folder->edits.len / sizeof(struct folder_edit);
+	     i++)
+		r = note_decided(folder, i);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = copy_loser(folder, &losers[i]);
+	return r;
+}
+
+void new_folder_deinit(struct new_folder *folder)
+{
+	byte_map_deinit(&folder->decided);
+	buf_deinit(&folder->losers);
+	buf_deinit(&folder->edits);
 }
