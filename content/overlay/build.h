@@ -185,11 +185,15 @@ bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len);
  * size of the tree in bytes. */
 int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret);
 
+/* The error of reading a block that is lost (store/holes.h), so that a merge need not wait. */
+#define BLOCK_IS_LOST (-ENODATA)
+
 /* Returns whether the error @result of reading a block means that no reachable IPFS node has the
  * block. */
 static inline bool block_is_missing(int result)
 {
-	return result == -ETIMEDOUT || result == -ENOENT || result == -EIO;
+	return result == -ETIMEDOUT || result == -ENOENT || result == -EIO ||
+	       result == BLOCK_IS_LOST;
 }
 
 /* Reads a block from the cache or from Kubo into @bytes, and decodes it. @ret points into

@@ -463,6 +463,8 @@ static int apply_edits(struct folder *folder, const struct base *base, const str
 		limit = build->limits->split_bytes + (uint64_t)-folder->growth;
 	}
 	r = collect(folder, root, limit, &entries);
+	if (limit < UINT64_MAX && block_is_missing(r)) /* The folder stays sharded. */
+		r = 0;
 	if (r == 1) {
 		r = merge(folder, &entries, &merged);
 		if (r == 0 && (attr || folder->n_changed > 0))

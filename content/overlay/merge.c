@@ -27,6 +27,7 @@ struct merge {
 struct merged_folder {
 	struct stamped_entry entry;
 	struct copies_range copies; /* its conflict copies, below the first path to the pair */
+	int status;                 /* the error of the pair's merge, or 0 */
 };
 
 /* The result of merging one name. */
@@ -271,13 +272,14 @@ static int keep_new_traces(struct merge *merge, struct unit_merge *unit_merge)
 
 		if (!is_present(entry) || is_present(&unit_merge->result.files[i]) ||
 		    entry->stamps.touched.number == 0 ||
+		    entry->stamps.touched.actor == ACTOR_SALVAGED ||
 		    is_present(&unit_merge->before[i][1 - side]) ||
 		    other_has_seen(merge, side, entry->stamps.touched))
 			continue;
 		r = unit_is_database(merge->build, &unit_merge->result);
 		if (r == 1)
 			r = unit_file_is_trace(merge->build, i, entry);
-		if (r < 0)
+		if (r < 0 && r != BLOCK_IS_LOST)
 			return r;
 		if (r == 0)
 			continue;
@@ -304,6 +306,67 @@ static int merge_unit(struct level *level)
 		      : place_sides(level->merge, unit_merge, &level->merged.losers);
 }
 
+/* ---- a unit with a lost block ---- */
+
+/* Returns whether @side may have written something in @unit that the other side has not seen. */
+static bool has_news(const struct merge *merge, size_t side, const struct unit *unit)
+{
+	for (size_t i = 0; i < UNIT_FILES; i++)
+		if (is_present(&unit->files[i]) &&
+		    !other_has_seen(merge, side, entry_written(&unit->files[i])))
+			return true;
+	return false;
+}
+
+/* Returns 1 if @unit has all blocks that a merge can need, 0 if not, or -errno. */
+static int is_readable(struct build *build, const struct entry_name names[UNIT_FILES],
+		       const struct unit *unit)
+{
+	int r = 1;
+
+	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++)
+		if (is_present(&unit->files[i]))
+			r = stamped_is_readable(build, &unit->files[i], is_repository(names[i]));
+	if (r != 1)
+		return r;
+	r = unit_is_database(build, unit);
+	return r < 0 && !block_is_missing(r) ? r : r >= 0;
+}
+
+/* Decides a unit whose merge needs a lost block. Both sides stay as they are, and the readable one
+ * keeps the names. The other one is complete again if its content returns. */
+static int keep_both_sides(struct merge *merge, struct unit_merge *unit_merge, struct buf *losers)
+{
+	struct unit *sides = unit_merge->surviving;
+	bool is_new[SIDES], differ = false;
+	size_t winner;
+	int r = 0;
+
+	for (size_t i = 0; i < UNIT_FILES; i++) {
+		sides[0].files[i] = unit_merge->before[i][0];
+		sides[1].files[i] = unit_merge->before[i][1];
+		differ |= !has_same_link(&sides[0].files[i], &sides[1].files[i]);
+	}
+	for (size_t side = 0; side < SIDES; side++)
+		is_new[side] = has_news(merge, side, &sides[side]);
+	winner = stamp_compare(unit_born(&sides[0]), unit_born(&sides[1])) < 0;
+	if (is_new[0] != is_new[1]) {
+		winner = is_new[1];
+	} else if (differ && !is_empty(&sides[1 - winner])) {
+		r = is_readable(merge->build, unit_merge->names, &sides[winner]);
+		if (r == 0) {
+			r = is_readable(merge->build, unit_merge->names, &sides[1 - winner]);
+			winner = r == 1 ? 1 - winner : winner;
+		}
+		if (r >= 0)
+			r = place_unit(unit_merge, &sides[1 - winner], false, losers);
+	}
+	unit_merge->result = sides[winner];
+	for (size_t i = 0; i < UNIT_FILES; i++)
+		unit_merge->result.files[i].stamps.changed = merge->stamping->stamp;
+	return r;
+}
+
 /* ---- the entries of a folder ---- */
 
 /* Adds the edit that gives the result this entry, unless it has that anyway. */
@@ -326,23 +389,25 @@ static int set_entry(struct level *level, struct entry_name name, struct stamped
 static int merge_stem(struct level *level, struct entry_name stem)
 {
 	struct unit_merge *unit_merge = &level->unit_merge;
+	const size_t losers_len = level->merged.losers.len;
 	int r = 0;
 
 	unit_merge->stem = stem;
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
-		const int can_exist =
-		    unit_file_name(level->merge->build, stem, i, &unit_merge->names[i]);
+		struct stamped_entry *before = unit_merge->before[i];
 
-		r = can_exist;
-		for (size_t side = 0; side < SIDES; side++) {
-			unit_merge->before[i][side] = absent;
-			if (r >= 0 && can_exist)
-				r = stamped_find(&level->sides[side], unit_merge->names[i],
-						 &unit_merge->before[i][side]);
-		}
+		before[0] = before[1] = absent;
+		r = unit_file_name(level->merge->build, stem, i, &unit_merge->names[i]);
+		if (r == 1)
+			r = stamped_find_pair(&level->sides[0], &level->sides[1],
+					      unit_merge->names[i], &before[0], &before[1]);
 	}
 	if (r >= 0)
 		r = merge_unit(level);
+	if (r == BLOCK_IS_LOST) {
+		level->merged.losers.len = losers_len;
+		r = keep_both_sides(level->merge, unit_merge, &level->merged.losers);
+	}
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
 		r = set_entry(level, unit_merge->names[i], unit_merge->before[i][level->base],
 			      &unit_merge->result.files[i]);
@@ -466,6 +531,7 @@ static int merge_new_pair(struct merge *merge, const struct stamped_entry *const
 	buf_deinit(&level->stems);
 	new_folder_deinit(&level->merged);
 	free(level);
+	ret->status = r;
 	return r;
 }
 
@@ -488,6 +554,8 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 			      SIDES, sizeof(struct merged_folder), &result);
 	if (r == 0)
 		r = merge_new_pair(merge, entries, result);
+	else if (r == 1 && ((struct merged_folder *)result)->status < 0)
+		r = ((struct merged_folder *)result)->status;
 	else if (r == 1)
 		r = copies_repeat(merge->copies, &merge->path,
 				  ((struct merged_folder *)result)->copies);
@@ -519,9 +587,10 @@ int merge_roots(const struct stamping *stamping, struct version_vector *vector,
 	unit_merge.stem = unit_merge.names[0] =
 	    (struct entry_name){ vector->name, strlen(vector->name) };
 	r = merge_names(&merge, &unit_merge, 1);
-	if (r < 0)
-		goto out;
-	r = place_sides(&merge, &unit_merge, losers);
+	if (r == 0)
+		r = place_sides(&merge, &unit_merge, losers);
+	if (r == BLOCK_IS_LOST)
+		r = keep_both_sides(&merge, &unit_merge, losers);
 	if (r < 0)
 		goto out;
 	/* Each side can have replaced what the other one has, but a version cannot be empty. */

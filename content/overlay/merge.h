@@ -1,7 +1,7 @@
 /*
  * Decides whether a merge needs a conflict copy, and names and lists the copy. If two peers have
  * changed the same file, one result keeps the name, and the second result becomes the *conflict
- * copy*. Private to merge.c, merge_copies.c and merge_versions.c.
+ * copy*. Private to merge.c, merge_copies.c, merge_versions.c and salvage.c.
  *
  * stamped.h defines *unit* and *stem*.
  * stamping.h has the public functions, and the rules for threads and memory.
@@ -100,3 +100,25 @@ void new_folder_deinit(struct new_folder *folder);
 int merge_roots(const struct stamping *stamping, struct version_vector *vector,
 		struct stamped_entry *root, const struct version_vector *other, struct buf *losers,
 		struct copies *copies);
+
+/* A version that is being made from @heads, and that can get conflict copies. */
+struct new_root {
+	const struct version_vector *heads;
+	size_t n_heads;
+	struct stamped_entry entry;
+	struct version_vector vector;
+	struct copies copies; /* the new conflict copies below the root */
+	struct buf losers;    /* a struct loser for each conflict copy of the root itself */
+};
+
+/* Begins a pass, with the first of the @n @heads as @root. Returns 0 or -errno; call
+ * new_root_deinit in both cases. */
+int new_root_init(struct new_root *root, struct build *build, const struct version_vector *heads,
+		  size_t n);
+
+/* Fills @ret as merge_versions does. Returns 0 or -errno. */
+int new_root_finish(const struct stamping *stamping, const struct own_actors *own,
+		    struct new_root *root, struct buf *ret);
+
+/* Frees the memory of @root. */
+void new_root_deinit(struct new_root *root);

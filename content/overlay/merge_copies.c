@@ -97,7 +97,7 @@ static int read_time(struct build *build, const struct unit *unit, int64_t *ret_
 				  ? stamped_summary(build, &unit->files[i], &file)
 				  : 0;
 
-		if (r < 0)
+		if (r < 0 && r != BLOCK_IS_LOST)
 			return r;
 		if (file.has_time && file.mtime_ns / NS_PER_S > latest)
 			latest = file.mtime_ns / NS_PER_S;
@@ -285,6 +285,8 @@ static int add_copy(struct new_folder *folder, struct entry_name name, const str
  * same files. */
 static int find_copy_names(struct new_folder *folder, const struct loser *loser)
 {
+	int missing = 0;
+
 	for (unsigned attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
 		bool is_free = true;
 		struct entry_name stem;
@@ -293,6 +295,11 @@ static int find_copy_names(struct new_folder *folder, const struct loser *loser)
 
 		if (r == 0)
 			r = read_result(folder, stem);
+		if (block_is_missing(r) &&
+		    r != -ETIMEDOUT) { /* Another name is in another shard. */
+			missing = r;
+			continue;
+		}
 		if (r < 0)
 			return r;
 		for (size_t i = 0; i < UNIT_FILES; i++)
@@ -300,9 +307,11 @@ static int find_copy_names(struct new_folder *folder, const struct loser *loser)
 		r = is_free ? 0
 			    : units_are_equal(folder->stamping->build, folder->names,
 					      &folder->found, &loser->unit);
-		if (is_free || r != 0)
+		if (is_free || (r != 0 && r != BLOCK_IS_LOST))
 			return r;
 	}
+	if (missing < 0)
+		return missing;
 	return err_set(folder->stamping->build->io->error, -EEXIST,
 		       "%.*s has %d conflict copies with the same peer name and time: remove some",
 		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);

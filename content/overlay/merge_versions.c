@@ -107,41 +107,53 @@ static int add_root_copies(const struct stamping *stamping, const struct own_act
 		for (size_t k = 0; r == 0 && k < i; k++)
 			r = stamped_same_content(stamping->build, name, &losers[k].unit.files[0],
 						 file);
-		if (r == 0)
+		if (r == 0 || r == BLOCK_IS_LOST)
 			r = add_root_copy(stamping, own, &losers[i], ret);
 	}
 	return r < 0 ? r : 0;
 }
 
+int new_root_finish(const struct stamping *stamping, const struct own_actors *own,
+		    struct new_root *root, struct buf *ret)
+{
+	int r = list_all_copies(root->heads, root->n_heads, &root->copies, &root->vector);
+
+	if (r == 0)
+		r = add_version(stamping, &root->entry, &root->vector, ret);
+	return r < 0 ? r : add_root_copies(stamping, own, &root->entry, &root->losers, ret);
+}
+
+int new_root_init(struct new_root *root, struct build *build, const struct version_vector *heads,
+		  size_t n)
+{
+	int r;
+
+	*root = (struct new_root){ heads, n, .entry.stamps = heads[0].root };
+	build_begin_pass(build);
+	r = version_vector_copy(&root->vector, &heads[0]);
+	return r < 0 ? r : build_link(build, &heads[0].cid, 0, &root->entry.link);
+}
+
+void new_root_deinit(struct new_root *root)
+{
+	buf_deinit(&root->losers);
+	buf_deinit(&root->copies.paths);
+	version_vector_deinit(&root->vector);
+}
+
 int merge_versions(const struct stamping *stamping, const struct version_vector *heads, size_t n,
 		   const struct own_actors *own, struct buf *ret)
 {
-	struct stamped_entry root = { .stamps = heads[0].root };
-	struct version_vector vector = { .n_seen = 0 };
-	struct buf losers = BUF_INIT(0);
-	struct copies copies = { .paths = BUF_INIT(0) };
-	int r = version_vector_copy(&vector, &heads[0]);
+	struct new_root root;
+	int r = new_root_init(&root, stamping->build, heads, n);
 
 	assert(n >= 2 && ret->len == 0);
-	build_begin_pass(stamping->build);
-	if (r < 0)
-		goto out;
-	r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
 	for (size_t i = 1; r == 0 && i < n; i++)
-		r = merge_roots(stamping, &vector, &root, &heads[i], &losers, &copies);
-	if (r < 0)
-		goto out;
-	r = list_all_copies(heads, n, &copies, &vector);
-	if (r < 0)
-		goto out;
-	r = add_version(stamping, &root, &vector, ret);
-	if (r < 0)
-		goto out;
-	r = add_root_copies(stamping, own, &root, &losers, ret);
-out:
-	buf_deinit(&losers);
-	buf_deinit(&copies.paths);
-	version_vector_deinit(&vector);
+		r = merge_roots(stamping, &root.vector, &root.entry, &heads[i], &root.losers,
+				&root.copies);
+	if (r == 0)
+		r = new_root_finish(stamping, own, &root, ret);
+	new_root_deinit(&root);
 	return r;
 }
 

@@ -43,6 +43,7 @@ struct replacement {
 /* One comparison of the new content with its base. */
 struct pass {
 	const struct stamping *stamping;
+	bool needs_base;         /* see struct edit */
 	struct memo stamped;     /* has the resulting struct pair for each pair of folders */
 	struct buf replacements; /* struct replacement */
 };
@@ -71,6 +72,22 @@ static struct entry_stamps touched_at(struct stamp stamp, struct stamp born)
 	return (struct entry_stamps){ .born = born, .changed = stamp, .touched = stamp };
 }
 
+/* Returns the entry_stamps.touched for a new mode or time, which keeps the mark of a salvage. */
+static struct stamp touch_stamp(struct stamp stamp, const struct stamped_entry *old)
+{
+	if (old->stamps.touched.actor == ACTOR_SALVAGED)
+		stamp.actor = ACTOR_SALVAGED;
+	return stamp;
+}
+
+/* Returns whether @pair counts as replaced, because comparing it has failed with @result. */
+static bool is_beyond_comparison(const struct pass *pass, unsigned depth, const struct pair *pair,
+				 int result)
+{
+	return block_is_missing(result) && !pass->needs_base &&
+	       (depth > 0 || build_find(pass->stamping->build, &pair->old.link));
+}
+
 /* @unstamped is NULL if the build has neither made nor read the block. */
 static int note_replacement(struct pass *pass, struct known_block *unstamped, struct link stamped)
 {
@@ -92,9 +109,7 @@ static int read_unit(struct level *level, struct entry_name stem)
 		r = unit_file_name(level->pass->stamping->build, stem, i, &pair->name);
 		if (r != 1)
 			continue;
-		r = stamped_find(&level->old, pair->name, &pair->old);
-		if (r == 0)
-			r = stamped_find(&level->new, pair->name, &pair->new);
+		r = stamped_find_pair(&level->old, &level->new, pair->name, &pair->old, &pair->new);
 		if (r == 0)
 			r = stamp_pair(level->pass, level->depth, pair);
 	}
@@ -220,7 +235,7 @@ static int write_folder(struct level *level, struct pair *pair)
 	pair->new.stamps.changed = level->pass->stamping->stamp;
 	pair->new.stamps.edited = true;
 	if (folder_mode(old->mode) != folder_mode(new->mode))
-		pair->new.stamps.touched = level->pass->stamping->stamp;
+		pair->new.stamps.touched = touch_stamp(level->pass->stamping->stamp, &pair->old);
 	return build_stamped_folder(level->pass->stamping->build, &pair->old.link,
 				    (struct folder_edit *)(void *)level->edits.data,
 				    level->edits.len / sizeof(struct folder_edit), &attr,
@@ -268,6 +283,7 @@ out:
 /* Each pair of folders is stamped once, however many paths lead to it. */
 static int stamp_folder(struct pass *pass, unsigned depth, struct pair *pair)
 {
+	const size_t replacements_len = pass->replacements.len;
 	void *result = NULL;
 	int r = memo_find(&pass->stamped, (struct stamped_entry[]){ pair->old, pair->new }, 2,
 			  sizeof(struct pair), &result);
@@ -278,6 +294,13 @@ static int stamp_folder(struct pass *pass, unsigned depth, struct pair *pair)
 	if (r == 0) {
 		*known = *pair;
 		r = stamp_new_folder(pass, depth, known);
+	}
+	if (is_beyond_comparison(pass, depth, pair, r)) {
+		pass->replacements.len = replacements_len;
+		known->new =
+		    (struct stamped_entry){ pair->new.link, entry_born_at(pass->stamping->stamp) };
+		known->difference = REPLACED;
+		r = 0;
 	}
 	pair->new = known->new;
 	pair->difference = known->difference;
@@ -338,16 +361,18 @@ static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair)
 		return 0;
 	}
 	r = has_both ? are_folders(stamping->build, depth, pair) : 0;
-	if (r != 0)
+	if (r != 0 && !is_beyond_comparison(pass, depth, pair, r))
 		return r < 0 ? r : stamp_folder(pass, depth, pair);
-	if (has_both && !pair->old.stamps.edited)
+	if (r == 0 && has_both && !pair->old.stamps.edited)
 		r = stamped_same_content(stamping->build, pair->name, &pair->old, &pair->new);
 	if (block_is_missing(r)) /* a file that is lost can still be overwritten */
 		r = 0;
 	pair->difference = r == 1 ? TOUCHED : REPLACED;
 	pair->new.stamps = entry_born_at(stamping->stamp);
-	if (r == 1)
-		pair->new.stamps = touched_at(stamping->stamp, pair->old.stamps.born);
+	if (r == 1) {
+		pair->new.stamps.born = pair->old.stamps.born;
+		pair->new.stamps.touched = touch_stamp(stamping->stamp, &pair->old);
+	}
 	if (r >= 0 && has_both && !pair->old.stamps.edited && is_repository(pair->name))
 		r = keep_last_work(pass, pair);
 	return r < 0 ? r : 0;
@@ -398,9 +423,9 @@ static int ignore_version_stamp(struct build *build, struct pair *root)
 
 /* Stamps the differences of the @root pair. Only a pass that succeeds sets known_block.replacement,
  * because the stamped blocks of any other pass are never uploaded. */
-static int stamp_root(const struct stamping *stamping, struct pair *root)
+static int stamp_root(const struct stamping *stamping, bool needs_base, struct pair *root)
 {
-	struct pass pass = { .stamping = stamping };
+	struct pass pass = { .stamping = stamping, .needs_base = needs_base };
 	const struct replacement *replacements;
 	int r;
 
@@ -435,7 +460,7 @@ int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct 
 		if (r < 0)
 			return r;
 	}
-	r = stamp_root(stamping, &root);
+	r = stamp_root(stamping, edit->needs_base, &root);
 	if (r == -E2BIG) { /* A change must be stored, and new content needs no comparison. */
 		log_warn(
 		    "the version of files/%s counts as writing every file if it is merged, because "
@@ -443,7 +468,7 @@ int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct 
 		    edit->name, stamping->build->io->error->msg);
 		*stamping->build->io->error = (struct err){ 0 };
 		root = (struct pair){ .name = root.name, .new.link = edit->root };
-		r = stamp_root(stamping, &root);
+		r = stamp_root(stamping, edit->needs_base, &root);
 	}
 	if (r < 0)
 		return r;

@@ -373,6 +373,56 @@ int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool
 	return r;
 }
 
+int stamped_find_pair(struct stamped_folder *a, struct stamped_folder *b, struct entry_name name,
+		      struct stamped_entry *ret_a, struct stamped_entry *ret_b)
+{
+	int r = stamped_find(a, name, ret_a);
+
+	if (r == 0)
+		r = stamped_find(b, name, ret_b);
+	if (!block_is_missing(r))
+		return r;
+	*ret_a = *ret_b = (struct stamped_entry){ .inherits = false };
+	return 0;
+}
+
+/* Reads the first block and the shards of @entry. Appends its entries to @below, if that is set. */
+static int read_entry(struct build *build, const struct stamped_entry *entry, struct buf *below)
+{
+	struct stamped_folder folder, none = { .first = NULL };
+	struct buf names = BUF_INIT(0);
+	int r = stamped_open(build, entry, &folder);
+
+	if (r == 0)
+		r = stamped_differences(&folder, &none, false, &names);
+	for (size_t i = 0; r == 0 && below && i < names.len / sizeof(struct entry_name); i++) {
+		struct stamped_entry child;
+
+		r = stamped_find(&folder, ((struct entry_name *)(void *)names.data)[i], &child);
+		if (r == 0)
+			r = buf_append(below, &child, sizeof(child));
+	}
+	stamped_close(&folder);
+	buf_deinit(&names);
+	return r == -ENOTDIR ? 0 : r;
+}
+
+int stamped_is_readable(struct build *build, const struct stamped_entry *entry, bool is_deep)
+{
+	struct buf below = BUF_INIT(0);
+	int r = read_entry(build, entry, is_deep ? &below : NULL);
+
+	while (r == 0 && below.len > 0) {
+		struct stamped_entry next;
+
+		below.len -= sizeof(next);
+		memcpy(&next, below.data + below.len, sizeof(next));
+		r = read_entry(build, &next, &below);
+	}
+	buf_deinit(&below);
+	return r < 0 && !block_is_missing(r) ? r : r == 0;
+}
+
 static bool is_named(struct entry_name name, const char *text)
 {
 	return bytes_compare(name.p, name.n, text, strlen(text)) == 0;
@@ -472,7 +522,7 @@ static bool ends_with(struct entry_name name, const char *end)
 	return name.n >= n && memcmp(name.p + name.n - n, end, n) == 0;
 }
 
-static struct entry_name stem_of(struct entry_name name)
+struct entry_name unit_stem_of(struct entry_name name)
 {
 	for (size_t i = 1; i < ARRAY_LEN(unit_suffixes); i++)
 		if (name.n > strlen(unit_suffixes[i]) && ends_with(name, unit_suffixes[i]))
@@ -485,7 +535,7 @@ void units_of_names(struct buf *names)
 	struct entry_name *all = (struct entry_name *)(void *)names->data;
 
 	for (size_t i = 0; i < names->len / sizeof(*all); i++)
-		all[i] = stem_of(all[i]);
+		all[i] = unit_stem_of(all[i]);
 	sort_names(names);
 }
 
@@ -496,7 +546,7 @@ int unit_file_name(struct build *build, struct entry_name stem, size_t file, str
 
 	*ret = stem;
 	if (file == 0) /* a stem such as "a-wal" is a file of the unit "a" */
-		return stem_of(stem).n == stem.n;
+		return unit_stem_of(stem).n == stem.n;
 	if (stem.n == 0) /* "-wal" is a stem of its own */
 		return 0;
 	name = bump_alloc(&build->memory, stem.n + n);
@@ -567,8 +617,8 @@ static int has_path(struct build *build, const struct stamped_entry *root, const
 	return r < 0 ? r : is_present(&entry);
 }
 
-/* An unreadable block must not delay the version, so the remaining conflict copies then stay
- * listed. */
+/* An unreadable block must not delay the version, so its conflict copies stay listed. After a
+ * timeout, all remaining ones do. */
 static int drop_resolved_conflicts(struct build *build, const struct stamped_entry *root,
 				   struct version_vector *vector)
 {
@@ -579,7 +629,7 @@ static int drop_resolved_conflicts(struct build *build, const struct stamped_ent
 		if (r < 0 || kept.has_more_conflicts)
 			break;
 		build_begin_pass(build); /* A path is no walk, and all begin at the same block. */
-		if (exists >= 0)
+		if (exists != -ETIMEDOUT)
 			exists = *path ? has_path(build, root, path)
 				       : strstr(vector->name, CONFLICT_TAG) != NULL;
 		if (exists != 0)

@@ -32,6 +32,10 @@ struct stamped_entry {
 	bool inherits;
 };
 
+/* If entry_stamps.touched has this actor, the entry is or was a hole, and its content in the
+ * versions up to that number has been added as a conflict copy (salvage_version). */
+#define ACTOR_SALVAGED ((uint64_t)4 | ACTOR_ORIGIN)
+
 /* Returns whether the entry exists in its folder. */
 static inline bool is_present(const struct stamped_entry *entry)
 {
@@ -42,6 +46,12 @@ static inline bool is_present(const struct stamped_entry *entry)
 static inline bool has_same_link(const struct stamped_entry *a, const struct stamped_entry *b)
 {
 	return link_equal(&a->link, b->link.cid, b->link.cid_len);
+}
+
+/* Returns the stamp of the last version that may have written bytes in or below @entry. */
+static inline struct stamp entry_written(const struct stamped_entry *entry)
+{
+	return entry->stamps.edited ? entry->stamps.changed : entry->stamps.born;
 }
 
 /* Returns the permissions of a folder whose block has the mode @stored, where 0 stands for the
@@ -109,6 +119,15 @@ void memo_deinit(struct memo *memo);
 int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool by_stamps,
 			struct buf *ret);
 
+/* Looks up @name in two folders, after stamped_differences has succeeded for them. A shard that is
+ * missing is then the same in both, so its entries count as absent. Returns 0 or -errno. */
+int stamped_find_pair(struct stamped_folder *a, struct stamped_folder *b, struct entry_name name,
+		      struct stamped_entry *ret_a, struct stamped_entry *ret_b);
+
+/* Returns 1 if the first block of an existing entry can be read, and all shards if it is a folder.
+ * With @is_deep, that must hold for all entries below it too. Otherwise returns 0 or -errno. */
+int stamped_is_readable(struct build *build, const struct stamped_entry *entry, bool is_deep);
+
 /* Compares two existing files or folder trees, ignoring modes and mtimes. @name is the name of both
  * entries. If @name is that of a git repository (is_repository), its traces are ignored too
  * (git_file_is_trace). Returns 1 if @a and @b are equal, 0 if not, or -errno. */
@@ -122,6 +141,9 @@ int stamped_same_content(struct build *build, struct entry_name name, const stru
 
 /* The suffixes that turn a stem into the file names of its unit. The first one is "". */
 extern const char *const unit_suffixes[UNIT_FILES];
+
+/* Returns the stem of the unit to which the file @name belongs. */
+struct entry_name unit_stem_of(struct entry_name name);
 
 /* Replaces each struct entry_name in @names by its stem (X for X-wal), sorts them, and removes
  * duplicates. */

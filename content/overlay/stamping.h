@@ -47,6 +47,9 @@ struct edit {
 	 * that was removed, and then created again or restored. */
 	bool is_anew;
 	bool is_forced; /* a version is made even if the content equals @base */
+	/* A folder that cannot be compared is an error, because the caller can make the blocks of
+	 * @base again. Otherwise that folder counts as new, unless it is the missing root. */
+	bool needs_base;
 };
 
 /*
@@ -83,6 +86,9 @@ struct merged {
  *     file directly in files/. Such a copy needs its own pin, and is stamped with a new actor ID
  *     from @own.
  *
+ * An entry is a conflict if its merge needs a block for which version_io.get_block returns
+ * BLOCK_IS_LOST. The merge fails with that error only if it needs a lost root.
+ *
  * Returns 0 or -errno; -E2BIG at the limit of repeated work (build.h) or of actors. The caller
  * calls merged_free_all even after a failure.
  */
@@ -97,6 +103,44 @@ int merge_next_stamp(const struct version_vector *heads, size_t n, int64_t now_s
 
 /* Frees an array of struct merged with its version vectors. */
 void merged_free_all(struct buf *merged);
+
+/* ---- salvage.c ---- */
+
+/* A head that has lost content, and the versions from which its earlier content can be taken. */
+struct salvage {
+	struct version_vector head;
+	struct version_vector *kept; /* The latest one is first. There is at least one. */
+	size_t n_kept;
+	bool lacks_root;
+	struct buf paths; /* the stored paths of the lost holes, each terminated */
+};
+
+/* What a salvage needs beside its build. */
+struct salvage_io {
+	const struct own_actors *own;
+	/* Returns 1 if this peer has all blocks of the tree @cid, 0 if not, or -errno. */
+	int (*is_whole)(void *arg, const struct cid *cid);
+	void *arg;
+};
+
+/* Returns the version of which salvage_version makes an edit. */
+static inline const struct version_vector *salvage_base(const struct salvage *salvage)
+{
+	return salvage->lacks_root ? &salvage->kept[0] : &salvage->head;
+}
+
+/*
+ * Makes the edit that brings back what a loss hides, and fills @ret as merge_versions does.
+ *
+ *   - If the head lacks its root, the edit has the content of the first kept version, and the name
+ *     of the head. It does not cover the head.
+ *   - Otherwise, it adds a conflict copy of each lost path that a kept version can read, unless an
+ *     earlier salvage has done so. If there is no such path, @ret stays empty.
+ *
+ * Returns 0 or -errno.
+ */
+int salvage_version(const struct stamping *stamping, const struct salvage *salvage,
+		    const struct salvage_io *io, struct buf *ret);
 
 /* ---- merge_invariants.c ---- */
 

@@ -223,6 +223,7 @@ int job_stamp(struct job *job)
 			     .root = job_root(job)->link,
 			     .name = job->pin_name,
 			     .is_anew = is_anew(job),
+			     .needs_base = job->follows_unsafe,
 			     .is_forced = job->follows_removed || job->state.abandoned };
 	struct link root;
 	int r = job->build.stamps && needs_stamps(job, &edit);
