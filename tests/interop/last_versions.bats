@@ -1,0 +1,48 @@
+#!/usr/bin/env bats
+# The commands with which health/problems brings back versions that have left the pinset.
+# bats file_tags=root
+load ../bats/lib/common
+load lib/hosts
+load lib/merge
+
+# shellcheck disable=SC2034 # for lib/merge
+members=(1 2)
+
+setup_file() {
+	journey_begin
+	have_kubo || return 0
+	two_hosts
+}
+
+setup() {
+	skip_without_kubo
+	wait_for 60 are_connected 1 2
+}
+
+# remedy N KIND NAME INDEX: prints the command of a remedy for that problem of a folder on host N.
+remedy() {
+	jq -er ".[] | select(.kind == \"$2\" and .facts.name == \"$3\").remedies[$4].command" "$(mnt "$1")/health/problems.json"
+}
+
+# follow N KIND NAME INDEX: runs that command.
+follow() {
+	wait_for 60 remedy "$@"
+	(cd "$(mnt "$1")" && bash -o pipefail -c "$(remedy "$@")")
+}
+
+@test "after a reset, health/problems names each version that has not come back, with a command that merges it" {
+	share work plan:one
+	pinfs_stop "$(mnt 1)"
+	change 2 work thesis:two
+	mkdir "$(files 2)/new one"
+	change 2 "new one" idea:three
+	rm -r "$(mnt 2)/state"
+	ours_start 1
+	change 1 work letter:four
+	becomes work plan:one letter:four
+	follow 2 version_not_returned work 1
+	follow 2 version_not_returned "new one" 1
+	becomes work plan:one thesis:two letter:four
+	becomes "new one" idea:three
+	wait_for 20 fails grep reset "$(mnt 2)/health/problems"
+}
