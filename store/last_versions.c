@@ -7,6 +7,11 @@
 #include "store/records.h"
 #include "util/order.h"
 
+/* The source of a move is stored within this time after its destination. */
+#define MOVE_S 600
+/* Each version of a name gets a second of its own, so its time can be somewhat ahead. */
+#define AHEAD_S 5
+
 /* ---- versions and their names ---- */
 
 /* Returns whether @entry is a version of the folder. A present pin that another program has made is
@@ -537,6 +542,18 @@ static int is_moving(const struct trial *trial, int64_t awaited_move)
 	return r < 0 ? r : !r;
 }
 
+/* Returns whether the change that has replaced the last version may have moved files out of it. */
+static bool may_be_source(const struct trial *trial, const struct awaited_moves *moves)
+{
+	const int64_t replaced = moves->n > 0 ? notes_replaced(trial->txn, trial->note) : 0;
+
+	for (size_t i = 0; i < moves->n; i++)
+		if (trial->note->stored - AHEAD_S <= moves->times[i] &&
+		    moves->times[i] <= replaced && replaced - MOVE_S <= moves->times[i])
+			return true;
+	return false;
+}
+
 /* Returns an enum last_fate, or -errno. */
 static int decide(struct trial *trial, const struct last_context *context, struct cid *ret_present)
 {
@@ -550,10 +567,12 @@ static int decide(struct trial *trial, const struct last_context *context, struc
 	is_gone = !trial->is_covered &&
 		  (version_vector_is_empty(&trial->present_vector) || trial->present.suffixed);
 	if (is_gone || are_unrelated(&trial->present_vector, &trial->vector))
-		r = is_moving(trial, context->awaited_move);
+		r = is_moving(trial, context->moves.latest);
 	if (r != 0)
 		return r < 0 ? r : LAST_KEEP;
 	r = is_gone ? 1 : has_successor(trial, trial->note->folder, trial->history);
+	if (r == 1 && may_be_source(trial, &context->moves))
+		return LAST_KEEP;
 	if (r != 0)
 		return r < 0 ? r : LAST_UNPIN;
 	cid_copy(ret_present, &trial->present_vector.cid);

@@ -60,17 +60,24 @@ enum last_fate {
 	LAST_UNPIN,
 };
 
+#define AWAITED_MOVES_MAX 64
+
+/*
+ * A move of files to another folder is *awaited* until this peer has fetched the new version of
+ * that folder. Meanwhile, its only copy of those files may be in a last version that was stored
+ * before the move. No pin names the source of a move, so only these Unix times can tell.
+ */
+struct awaited_moves {
+	/* The latest move, 0 if there is none, or INT64_MAX if that is not known yet. An import
+	 * counts too, since it can undo a move. */
+	int64_t latest;
+	int64_t times[AWAITED_MOVES_MAX]; /* the distinct times of the first @n moves by users */
+	size_t n;
+};
+
 /* What the store cannot tell about a last version. */
 struct last_context {
-	/*
-	 * A move of files to another folder is *awaited* until this peer has fetched the new
-	 * version of that folder. Meanwhile, its only copy of those files may be in a last version
-	 * that was stored before the move. An import counts as a move, since it can undo one.
-	 *
-	 * This is the Unix time of the latest awaited move between any folders, 0 if there is none,
-	 * or INT64_MAX if the caller does not know yet.
-	 */
-	int64_t awaited_move;
+	struct awaited_moves moves;
 	/* Fills @ret with the serials (uint64_t) of the present pins that are related to @vector.
 	 * Returns 0 or -errno. The list may lag, since a change of the name is also a move. */
 	int (*list_relatives)(void *arg, const struct version_vector *vector, struct buf *ret);
@@ -86,7 +93,7 @@ struct last_verdict {
  * Decides the fate of the last version @note. @history is that of its name. Its *present version*
  * is the newest one that covers it, or else the newest pin with its name, unless that is suffixed.
  * The first matching rule decides:
- * 1. Its folder is gone, but it may have files whose move is awaited: LAST_KEEP.
+ * 1. A move is awaited, and its folder has gone since, or was changed right after it: LAST_KEEP.
  * 2. It has no present version: LAST_UNPIN.
  * 3. A later version has a checked copy without a new hole: LAST_UNPIN. If the present version
  *    covers the last one, the later one must do so too, so that each side of a merge stays.

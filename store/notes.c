@@ -54,7 +54,7 @@ static MDB_val key_of(const struct note *note, uint8_t key[NOTE_KEY_BYTES])
 	return val_of(key, NOTE_KEY_BYTES);
 }
 
-/* The index has an empty row for each last version. Its key has the kind 'c', and the two hashes in
+/* The index has a row for each last version. Its key has the kind 'c', and the two hashes in
  * the other order. This function converts such a key and that of its note, in either direction. */
 static MDB_val swap_key(const uint8_t key[NOTE_KEY_BYTES], uint8_t ret[NOTE_KEY_BYTES])
 {
@@ -72,6 +72,27 @@ static int index_put(struct store_txn *txn, const uint8_t note_key[NOTE_KEY_BYTE
 	const int r = mdb_put(txn->txn, txn->store->meta, &key, &val, MDB_NOOVERWRITE);
 
 	return r == MDB_KEYEXIST ? 0 : lmdb_errno(r);
+}
+
+/* The index has this time, because earlier releases refuse a longer note. */
+static int put_replaced(struct store_txn *txn, const struct note *note, int64_t replaced)
+{
+	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
+	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped);
+	MDB_val val = val_of(&replaced, sizeof(replaced));
+
+	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+}
+
+int64_t notes_replaced(const struct store_txn *txn, const struct note *note)
+{
+	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
+	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped), val;
+	int64_t replaced = 0;
+
+	if (mdb_get(txn->txn, txn->store->meta, &key, &val) == 0 && val.mv_size >= sizeof(replaced))
+		memcpy(&replaced, val.mv_data, sizeof(replaced));
+	return replaced;
 }
 
 static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
@@ -231,16 +252,20 @@ int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n
 {
 	struct note_head head;
 	struct note note;
+	int64_t replaced;
 	int r = 0;
 
-	for (size_t at = 0; r == 0 && at < n; at += value_len(&head)) {
+	for (size_t at = 0; r == 0 && at < n; at += value_len(&head) + sizeof(replaced)) {
 		MDB_val val;
 
 		memcpy(&head, data + at, sizeof(head));
 		val = val_of(data + at, value_len(&head));
+		memcpy(&replaced, data + at + val.mv_size, sizeof(replaced));
 		r = parse(NOTE_LAST_VERSION, &val, &note);
 		if (r == 0)
 			r = put_value(txn, &note, val);
+		if (r == 0)
+			r = put_replaced(txn, &note, replaced);
 	}
 	return r;
 }
@@ -330,6 +355,10 @@ static int format_last_version(const struct pin *pin, const struct version_info 
 		r = version_vector_encode(&vector, &encoded);
 	if (r == 0)
 		r = format(&note, &encoded, out);
+	if (r == 0)
+		r = buf_append(out, &version->replaced, sizeof(version->replaced));
+	if (r < 0)
+		buf_deinit(out);
 	buf_deinit(&encoded);
 	version_vector_deinit(&vector);
 	return r < 0 ? r : 1;

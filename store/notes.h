@@ -72,6 +72,9 @@ int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, 
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		      struct version_vector *ret);
 
+/* Returns the Unix time at which the last version @note became an earlier one, or 0 if unknown. */
+int64_t notes_replaced(const struct store_txn *txn, const struct note *note);
+
 /* Calls version_vector_of_origin for the escaped name @folder. Returns 0 or -ENOMEM. */
 int notes_derive_vector(const char *folder, const struct cid *cid, struct version_vector *ret);
 
@@ -96,8 +99,8 @@ int notes_release(struct store_txn *txn, const struct cid *cid);
  * remain if it is a version of a folder, and the local Kubo probably has its content, or a partial
  * copy with its root.
  *
- * If the pin must remain, appends an encoded NOTE_LAST_VERSION to @ret and returns 1. Returns 0 if
- * the pin may be unpinned, or -errno.
+ * If the pin must remain, fills the empty @ret with an encoded NOTE_LAST_VERSION and returns 1.
+ * Returns 0 if the pin may be unpinned, or -errno.
  */
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 

@@ -45,7 +45,7 @@ struct last_copy {
 	struct folders *folders;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
-	struct last_context context; /* It has the awaited move at the start of the step. */
+	struct last_context context; /* It has the awaited moves at the start of the step. */
 	bool running, again;
 	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
 	size_t n;
@@ -239,7 +239,7 @@ static void report_if_lasting(struct last_copy *last_copy, const struct store_tx
 	checks_get(txn, &note->cid, &record);
 	if (last_copy->found.n == REPORTED_MAX || record.damaged_ns != 0 ||
 	    (cid_defined(present) ? !last_versions_sum_up_holes(txn, present).has_accepted
-				  : note->stored > sweep_failed_move(last_copy->folders)))
+				  : !sweep_has_failed_move(last_copy->folders)))
 		return;
 	name_shown(note->folder, strlen(note->folder), name);
 	n = cid_format(&note->cid, cid);
@@ -304,8 +304,7 @@ void last_copy_tick(struct folders *folders)
 	if (last_copy->running || !cluster->tracker || cluster->closing ||
 	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	last_copy->context.awaited_move = sweep_awaited_move(folders);
-	if (has_all_names(txn))
+	if (has_all_names(txn) && sweep_awaited_moves(folders, &last_copy->context.moves))
 		collect(last_copy, txn);
 	store_read_end(txn);
 	/* If this peer is behind, a change that it has not received yet may restore the name. */

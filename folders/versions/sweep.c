@@ -46,9 +46,11 @@
 /* A version that arrives over this long after it was stored may come from an import. */
 #define PROMPT_S 2
 
-/* The results for sweep_awaited_move and sweep_failed_move. */
+/* The results for sweep_awaited_moves and sweep_has_failed_move. */
 struct moves {
-	int64_t awaited, failed;
+	struct awaited_moves awaited;
+	bool has_failed;
+	bool are_known; /* A pass has read all versions. */
 };
 
 /* The input and the result of one pass. The loop does not touch it while the thread pool runs the
@@ -179,6 +181,15 @@ static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t
 	return buf_append(&pass->records.opening, &serial, sizeof(serial));
 }
 
+static void add_time(struct awaited_moves *moves, int64_t time)
+{
+	for (size_t i = 0; i < moves->n; i++)
+		if (moves->times[i] == time)
+			return;
+	if (moves->n < AWAITED_MOVES_MAX)
+		moves->times[moves->n++] = time;
+}
+
 /* Notes the last move into the present version @cid, which this peer does not have whole. The
  * pinset does not tell which pins an import has brought back, so any late arrival counts. Damage
  * after the fetch makes no move awaited. */
@@ -193,10 +204,11 @@ static void note_move(struct moves *moves, const struct store_txn *txn, const st
 
 	if (!holes.has_unfetched && holes_is_usable(txn, cid))
 		return;
-	if (moved > moves->awaited)
-		moves->awaited = moved;
-	if (moved > moves->failed && holes.has_accepted)
-		moves->failed = moved;
+	if (moved > moves->awaited.latest)
+		moves->awaited.latest = moved;
+	if (info->borrowed > 0)
+		add_time(&moves->awaited, info->borrowed);
+	moves->has_failed |= moved > 0 && holes.has_accepted;
 }
 
 static bool takes_space(const struct store_txn *txn, const struct pin *pin,
@@ -536,13 +548,14 @@ static void pass_done(uv_work_t *work, int cancelled)
 	sweep->n_running--;
 	sweep->rest_until_ms =
 	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
-	if (pass->moves.awaited > 0)
+	if (pass->moves.awaited.latest > 0)
 		sweep->next_pass_ms = now_ms + RETRY_MS;
 	else
 		sweep->next_pass_ms = pass->n > 0 || pass->records.n_closed > 0
 					  ? now_ms + PASS_INTERVAL_MS
 					  : INT64_MAX;
 	sweep->moves = pass->moves;
+	sweep->moves.are_known = !cancelled && pass->status == 0;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
 		pass->status = splits_restart(sweep->folders, &pass->serials);
 	if (cancelled || pass->status < 0) {
@@ -637,19 +650,20 @@ void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed)
 	sweep->search_due |= r < 0;
 }
 
-int64_t sweep_awaited_move(const struct folders *folders)
+bool sweep_awaited_moves(const struct folders *folders, struct awaited_moves *ret)
 {
 	const struct sweep *sweep = folders->sweep;
 
-	return sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
-		       sweep->invalidations != folders->cluster->invalidations
-		   ? INT64_MAX
-		   : sweep->moves.awaited;
+	*ret = sweep->moves.awaited;
+	if (sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
+	    sweep->invalidations != folders->cluster->invalidations)
+		ret->latest = INT64_MAX;
+	return sweep->moves.are_known;
 }
 
-int64_t sweep_failed_move(const struct folders *folders)
+bool sweep_has_failed_move(const struct folders *folders)
 {
-	return folders->sweep->moves.failed;
+	return folders->sweep->moves.has_failed;
 }
 
 void sweep_note_new_version(struct folders *folders)

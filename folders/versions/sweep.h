@@ -18,6 +18,7 @@
 
 #include "types/problem.h"
 
+struct awaited_moves;
 struct folders;
 
 /* Allocates folders.sweep, the state of this module. Also makes the expiry module
@@ -42,18 +43,13 @@ void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed);
  * earlier version for each new one. */
 void sweep_note_new_version(struct folders *folders);
 
-/*
- * Tells the caller whether old versions may still be needed because of a move between folders.
- * After `mv files/a/x files/b/`, this peer has to fetch the new version of files/b. Until then, an
- * old version of files/a may be its only copy of x. An import counts as a move. Returns:
- * - the Unix time of the latest move whose destination folder this peer has yet to fetch;
- * - 0 if there is no such move;
- * - INT64_MAX if the answer is not known, because a pass has yet to read the changed pins.
- */
-int64_t sweep_awaited_move(const struct folders *folders);
+/* Copies the awaited moves (store/last_versions.h) that the last pass has found to @ret. The latest
+ * one is unknown while a pass has yet to read changed pins. Returns false before the first pass,
+ * and after one that has failed. */
+bool sweep_awaited_moves(const struct folders *folders, struct awaited_moves *ret);
 
-/* Returns the time of the latest awaited move whose destination has an accepted hole, or 0. */
-int64_t sweep_failed_move(const struct folders *folders);
+/* Returns whether the destination of an awaited move has an accepted hole. */
+bool sweep_has_failed_move(const struct folders *folders);
 
 /* ---- any thread ---- */
 

@@ -4,6 +4,7 @@
 load ../bats/lib/common
 load lib/hosts
 load lib/merge
+load lib/healing
 
 # shellcheck disable=SC2034 # for lib/merge
 members=(1 2)
@@ -11,7 +12,9 @@ members=(1 2)
 setup_file() {
 	journey_begin
 	have_kubo || return 0
-	two_hosts
+	kubo_hosts 1 2
+	holders_init '.ipfs_connector.ipfshttp.pin_timeout = "5s"'
+	holders_start
 }
 
 setup() {
@@ -37,7 +40,7 @@ follow() {
 	mkdir "$(files 2)/new one"
 	change 2 "new one" idea:three
 	rm -r "$(mnt 2)/state"
-	ours_start 1
+	holder_start 1
 	change 1 work letter:four
 	becomes work plan:one letter:four
 	follow 2 version_not_returned work 1
@@ -45,4 +48,23 @@ follow() {
 	becomes work plan:one thesis:two letter:four
 	becomes "new one" idea:three
 	wait_for 20 fails grep reset "$(mnt 2)/health/problems"
+}
+
+@test "health/problems names a version that stays because content is lost, and shows or releases it" {
+	local kept block n
+	share trip plan:old
+	kept=$(present 1 trip .cid)
+	change 1 trip plan:new
+	becomes trip plan:new
+	block=$(block_at "$(present 1 trip .cid)/plan")
+	for n in 1 2; do
+		damage "$n" flipped "$block"
+	done
+	echo 1 >"$(mnt 1)/ipfs/scrub"
+	wait_for 60 grep plan "$(mnt 1)/status/damaged"
+	let_expire "$(mnt 1)/pins/$kept.json"
+	follow 1 version_kept trip 0
+	wait_for 20 holds "$(files 1)/kept-${kept: -8}" plan:old
+	follow 1 version_kept trip 1
+	wait_for 20 fails grep "$kept" "$(mnt 1)/ipfs/kept" "$(mnt 1)/health/problems"
 }

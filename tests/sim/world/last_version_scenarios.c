@@ -1,6 +1,7 @@
 /* Scenarios in which a holder has to keep a version, because its successor lacks content. */
 #include <string.h>
 
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
@@ -93,10 +94,127 @@ static void a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder(voi
 		wrong("two holders have plan.txt, but no folder shows it");
 }
 
+static void expect_kept(struct machine *machine, const struct cid *version, bool is_expected)
+{
+	if (copies_include(machine, version) != is_expected)
+		wrong("%s should %s %s", machine->name, is_expected ? "keep" : "not keep",
+		      copies_block_text(version).s);
+}
+
+static void files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_version(void)
+{
+	struct cid before;
+
+	share_a_folder(2);
+	save(alice, "work/report.txt");
+	settle();
+	before = block_of(alice, "trip");
+	block_kubo(bob);
+	move_file(bob, "trip/plan.txt", "work/plan.txt");
+	wait_for(MINUTE);
+	send_all_but(bob, "trip", &before);
+	wait_for(MINUTE);
+	destroy_machine(bob);
+	remove_peer(alice, bob);
+	let_a_week_pass();
+	let_a_week_pass();
+	expect_kept(alice, &before, true);
+	expect_report(alice, "keeps the version of files/trip", true);
+}
+
+static void an_old_dump_does_not_destroy_a_renamed_folder_without_stamps(void)
+{
+	struct cid renamed;
+
+	share_a_folder(1);
+	export_pins(alice);
+	save(alice, "trip/hotel.txt");
+	rename_folder(alice, "trip", "summer");
+	settle();
+	renamed = block_of(alice, "summer");
+	let_a_week_pass();
+	import_pins(alice);
+	wait_for(MINUTE);
+	let_a_week_pass();
+	expect_kept(alice, &renamed, true);
+	expect_report(alice, "keeps the version of files/summer", true);
+}
+
+/* Makes two versions of "trip", and expects that the first one ends on all machines. */
+static void expect_edits_to_expire(struct machine *editor)
+{
+	struct cid edited;
+
+	save(editor, "trip/1.txt");
+	wait_for(MINUTE);
+	edited = block_of(editor, "trip");
+	save(editor, "trip/2.txt");
+	wait_for(MINUTE);
+	let_a_week_pass();
+	expect_kept(alice, &edited, false);
+	expect_kept(editor, &edited, false);
+}
+
+static void a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited(void)
+{
+	struct cid before;
+
+	share_a_folder(3);
+	before = block_of(alice, "trip");
+	upload_half(bob, "trip/film");
+	destroy_machine(bob);
+	remove_peer(alice, bob);
+	wait_for(10 * MINUTE);
+	expect_edits_to_expire(carol);
+	expect_kept(alice, &before, true);
+	expect_report(alice, "keeps the version of files/trip", true);
+	remove_unreadable(alice, "trip/film");
+	wait_for(MINUTE);
+	expect_kept(alice, &before, false);
+	expect_report(alice, "keeps the version", false);
+}
+
+static void let_the_plan_rot(void)
+{
+	const struct cid plan = block_of(alice, "trip/plan.txt");
+
+	destroy_block(&plan);
+	notice_damage();
+	wait_for(10 * MINUTE);
+}
+
+static void versions_with_the_same_rotten_block_are_not_kept(void)
+{
+	struct cid first;
+
+	share_a_folder(2);
+	first = block_of(alice, "trip");
+	save(alice, "trip/hotel.txt");
+	settle();
+	let_the_plan_rot();
+	expect_edits_to_expire(bob);
+	expect_kept(alice, &first, false);
+	expect_report(alice, "keeps the version", false);
+}
+
+static void a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole(void)
+{
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	settle();
+	let_the_plan_rot();
+	expect_edits_to_expire(carol);
+}
+
 const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_reset_names_what_no_other_machine_has_yet),
 	SCENARIO(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since),
 	SCENARIO(an_old_dump_leaves_the_unchanged_files_readable),
 	SCENARIO(a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder),
+	SCENARIO(files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_version),
+	SCENARIO(an_old_dump_does_not_destroy_a_renamed_folder_without_stamps),
+	SCENARIO(a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited),
+	SCENARIO(versions_with_the_same_rotten_block_are_not_kept),
+	SCENARIO(a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole),
 	{ NULL },
 };

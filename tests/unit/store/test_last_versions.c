@@ -145,7 +145,7 @@ static int list_all_pins(void *txn, const struct version_vector *vector, struct 
 static enum last_fate fate_during_move(struct store_fix *f, unsigned number, int64_t awaited_move)
 {
 	struct store_txn *t = store_fix_read(f);
-	const struct last_context context = { awaited_move, list_all_pins, t };
+	const struct last_context context = { { awaited_move }, list_all_pins, t };
 	const struct cid cid = fix_cid(number);
 	struct history history = { 0 };
 	struct last_verdict verdict;
