@@ -35,11 +35,9 @@ static bool are_unrelated(const struct version_vector *a, const struct version_v
 	       !version_vector_related(a, b);
 }
 
-/* Reads the vector of @entry. A version without stamps gets that of an origin, which the versions
- * that were made from it cover. */
-static int read_vector(const struct store_txn *txn, const char *folder,
-		       const struct history *history, const struct history_entry *entry,
-		       struct version_vector *ret)
+int last_versions_read_vector(const struct store_txn *txn, const char *folder,
+			      const struct history *history, const struct history_entry *entry,
+			      struct version_vector *ret)
 {
 	const int r = history_read_vector(txn, folder, history, entry, ret);
 	struct cid cid;
@@ -147,52 +145,40 @@ static bool may_have_former_name(const struct pin *pin, const struct version_vec
 	return info.borrowed > 0 && version_vector_is_stamped(vector);
 }
 
-/* Adds the other names under which this peer may have versions of the folder of @pin. The store has
- * no index of actors, but a version that this peer has held has a record or a note. */
-static int add_former_names(const struct store_txn *txn, const struct pin *pin,
-			    const struct version_vector *vector, struct buf *names)
+/* The store has no index of actors, but a version that this peer has held has a record or a note.
+ */
+int last_versions_list_names(const struct store_txn *txn, const struct pin *pin,
+			     const struct version_vector *vector, struct buf *ret)
 {
+	char folder[NAME_FOLDER_MAX + 1];
 	struct pin_row row;
 	int r;
 
-	if (!may_have_former_name(pin, vector))
-		return 0;
-	r = add_noted_names(txn, vector, names);
+	name_folder(pin->name.p, pin->name.n, folder);
+	r = add_name(ret, folder);
+	if (r < 0 || !may_have_former_name(pin, vector))
+		return r;
+	r = add_noted_names(txn, vector, ret);
 	if (r == 0 && cid_defined(&pin->pin_update) &&
 	    pinset_find(txn, &pin->pin_update, &row) == 0)
-		r = add_name_of_row(txn, &row, names);
-	return r < 0 ? r : add_recorded_names(txn, vector, names);
+		r = add_name_of_row(txn, &row, ret);
+	return r < 0 ? r : add_recorded_names(txn, vector, ret);
 }
 
 /* ---- substitutes ---- */
 
 struct search {
 	const struct store_txn *txn;
-	/* A search for a fallback has a @viewer, and a search for a source has a @hole. */
 	const struct history_viewer *viewer;
-	const struct cid *hole;
 
 	struct pin present;
 	struct version_vector present_vector;
 	uint64_t wanted_edit; /* the number of the viewer's last edit in that vector, or 0 */
 
-	/* The best version so far, and its vector. Its CID is undefined if there is none. */
+	/* The best version so far. Its CID is undefined if there is none. */
 	struct substitute best;
-	struct version_vector best_vector;
 	bool best_is_readable;
 };
-
-static bool has_hole(const struct store_txn *txn, const struct cid *copy, const struct cid *block)
-{
-	struct hole_list holes;
-	struct hole hole;
-
-	holes_list(txn, copy, &holes);
-	while (holes_next(&holes, &hole))
-		if (hole.cid_len == block->len && memcmp(hole.cid, block->bytes, block->len) == 0)
-			return true;
-	return false;
-}
 
 /* Returns whether the copy of @entry is probably whole, or usable. A damaged copy counts while its
  * check is running. */
@@ -222,10 +208,8 @@ static int qualifies(const struct search *search, const struct history_entry *en
 	if (!version_vector_covers(present, vector)) {
 		if (!has_same_name || !has_copy || search->wanted_edit > 0)
 			return 0;
-		/* A concurrent version can be shown, but only a merge may take its files. */
-		if (entry->state == HISTORY_PRESENT || version_vector_related(present, vector))
-			return search->viewer != NULL;
-		return !are_unrelated(present, vector) ||
+		/* Two new folders with one name are about to be merged. */
+		return entry->state == HISTORY_PRESENT || !are_unrelated(present, vector) ||
 		       cid_equal(&vector->cid, &search->present.pin_update);
 	}
 	if (search->wanted_edit == 0)
@@ -275,8 +259,7 @@ static int search_history(struct search *search, const char *folder, const struc
 	/* The later pins are at the end, so this order decodes few vectors. */
 	for (size_t i = history->n; r == 0 && i-- > 0;) {
 		const struct history_entry *entry = &history->entries[i];
-		struct substitute version = { .stored = entry->stored,
-					      .has_expired = entry->state == HISTORY_LAST_VERSION };
+		struct substitute version = { .stored = entry->stored };
 		bool has_copy;
 
 		/* Removed content must not reappear. */
@@ -285,64 +268,18 @@ static int search_history(struct search *search, const char *folder, const struc
 			continue;
 		history_cid(history, entry, &version.cid);
 		has_copy = is_readable(search->txn, entry, &version.cid);
-		if (!is_better(search, &version, has_copy) ||
-		    (search->hole && (cid_equal(&version.cid, &search->present.cid) ||
-				      has_hole(search->txn, &version.cid, search->hole))))
+		if (!is_better(search, &version, has_copy))
 			continue;
-		r = read_vector(search->txn, folder, history, entry, &vector);
+		r = last_versions_read_vector(search->txn, folder, history, entry, &vector);
 		if (r == 0)
 			r = qualifies(search, entry, &vector, has_same_name, has_copy);
 		if (r != 1)
 			continue;
 		search->best = version;
 		search->best_is_readable = has_copy;
-		r = version_vector_copy(&search->best_vector, &vector);
+		r = 0;
 	}
 	version_vector_deinit(&vector);
-	return r;
-}
-
-/* Searches all names of the folder of the pin @present. The caller frees search->best_vector. */
-static int search_folder(struct search *search, const struct cid *present, struct substitute *ret)
-{
-	char folder[NAME_FOLDER_MAX + 1];
-	struct resolved resolved = { 0 };
-	struct buf names = BUF_INIT(0);
-	int r;
-
-	pin_init(&search->present);
-	r = pinset_read(search->txn, present, &search->present, NULL);
-	if (r == 0)
-		r = version_vector_read(&search->present, &search->present_vector);
-	if (r >= 0 && search->viewer)
-		r = search->viewer->last_edit(search->viewer->arg, &search->present_vector,
-					      &search->wanted_edit);
-	if (r < 0)
-		goto out;
-	name_folder(search->present.name.p, search->present.name.n, folder);
-	r = add_name(&names, folder);
-	if (r == 0)
-		r = add_former_names(search->txn, &search->present, &search->present_vector,
-				     &names);
-	if (r < 0)
-		goto out;
-	buf_each_text (name, &names) {
-		r = history_resolve(search->txn, name, search->viewer, &resolved);
-		if (r == 0 && !resolved.lacks_last_versions)
-			r = search_history(search, name, &resolved.history,
-					   strcmp(name, folder) == 0);
-		if (r < 0)
-			goto out;
-	}
-	if (!cid_defined(&search->best.cid) || cid_equal(&search->best.cid, present))
-		r = -ENOENT;
-	else
-		*ret = search->best;
-out:
-	resolved_deinit(&resolved);
-	buf_deinit(&names);
-	version_vector_deinit(&search->present_vector);
-	pin_deinit(&search->present);
 	return r;
 }
 
@@ -359,22 +296,40 @@ int last_versions_find_fallback(const struct store_txn *txn, const struct cid *p
 				const struct history_viewer *viewer, struct substitute *ret)
 {
 	struct search search = { .txn = txn, .viewer = viewer };
-	const int r = had_copy(txn, present) ? -ENOENT : search_folder(&search, present, ret);
+	struct resolved resolved = { 0 };
+	struct buf names = BUF_INIT(0);
+	int r;
 
-	version_vector_deinit(&search.best_vector);
-	return r;
-}
-
-int last_versions_find_source(const struct store_txn *txn, const struct cid *present,
-			      const struct cid *hole, struct substitute *ret,
-			      struct version_vector *ret_vector)
-{
-	struct search search = { .txn = txn, .hole = hole };
-	int r = search_folder(&search, present, ret);
-
-	if (r == 0 && ret_vector)
-		r = version_vector_copy(ret_vector, &search.best_vector);
-	version_vector_deinit(&search.best_vector);
+	if (had_copy(txn, present))
+		return -ENOENT;
+	pin_init(&search.present);
+	r = pinset_read(txn, present, &search.present, NULL);
+	if (r == 0)
+		r = version_vector_read(&search.present, &search.present_vector);
+	if (r >= 0)
+		r = viewer->last_edit(viewer->arg, &search.present_vector, &search.wanted_edit);
+	if (r < 0)
+		goto out;
+	r = last_versions_list_names(txn, &search.present, &search.present_vector, &names);
+	if (r < 0)
+		goto out;
+	buf_each_text (name, &names) {
+		r = history_resolve(txn, name, viewer, &resolved);
+		if (r == 0 && !resolved.lacks_last_versions)
+			r = search_history(&search, name, &resolved.history,
+					   name == (const char *)names.data);
+		if (r < 0)
+			goto out;
+	}
+	if (!cid_defined(&search.best.cid) || cid_equal(&search.best.cid, present))
+		r = -ENOENT;
+	else
+		*ret = search.best;
+out:
+	resolved_deinit(&resolved);
+	buf_deinit(&names);
+	version_vector_deinit(&search.present_vector);
+	pin_deinit(&search.present);
 	return r;
 }
 
@@ -453,7 +408,7 @@ static int has_successor(const struct trial *trial, const char *folder,
 		r = entry == trial->last ? 0 : is_as_good(trial, history, entry);
 		if (r != 1)
 			continue;
-		r = read_vector(trial->txn, folder, history, entry, &vector);
+		r = last_versions_read_vector(trial->txn, folder, history, entry, &vector);
 		if (r == 0)
 			r = follows(trial, entry, &vector);
 	}
@@ -474,7 +429,7 @@ static int find_present(struct trial *trial, const char *folder, const struct hi
 
 		if (entry->state != HISTORY_PRESENT)
 			continue;
-		r = read_vector(trial->txn, folder, history, entry, &vector);
+		r = last_versions_read_vector(trial->txn, folder, history, entry, &vector);
 		covers = version_vector_covers(&vector, &trial->vector);
 		if (r < 0 || (!covers && (trial->is_covered || history != trial->history)) ||
 		    (best && covers == trial->is_covered &&
@@ -534,7 +489,8 @@ static int is_moving(const struct trial *trial, int64_t awaited_move)
 			r = entry->removed ? 1 : is_as_good(trial, history, entry);
 		if (r != 1)
 			continue;
-		r = read_vector(trial->txn, trial->note->folder, history, entry, &vector);
+		r = last_versions_read_vector(trial->txn, trial->note->folder, history, entry,
+					      &vector);
 		if (r == 0)
 			r = !are_unrelated(&vector, &trial->vector);
 	}
@@ -593,7 +549,7 @@ int last_versions_judge(const struct store_txn *txn, const struct note *note,
 			trial.last = &history->entries[i];
 	if (!trial.last)
 		return -ENOENT;
-	r = read_vector(txn, note->folder, history, trial.last, &trial.vector);
+	r = last_versions_read_vector(txn, note->folder, history, trial.last, &trial.vector);
 	if (r == 0)
 		r = decide(&trial, context, &present);
 	version_vector_deinit(&trial.present_vector);

@@ -16,13 +16,24 @@
 #include "store/history.h"
 #include "store/notes.h"
 
+/* Fills the empty @ret with the names under which this peer may have versions of the folder of
+ * @pin, whose vector is @vector. Each is escaped and terminated, and the name of @pin comes first.
+ * Returns 0 or -ENOMEM. */
+int last_versions_list_names(const struct store_txn *txn, const struct pin *pin,
+			     const struct version_vector *vector, struct buf *ret);
+
+/* Works like history_read_vector, but a version without stamps gets the vector of an origin, which
+ * the versions that were made from it cover. */
+int last_versions_read_vector(const struct store_txn *txn, const char *folder,
+			      const struct history *history, const struct history_entry *entry,
+			      struct version_vector *ret);
+
 /* ---- substitutes ---- */
 
 /* A version that stands in for a present one. */
 struct substitute {
 	struct cid cid;
-	int64_t stored;   /* see history_entry.stored */
-	bool has_expired; /* It has left the pinset, and is a last version. */
+	int64_t stored; /* see history_entry.stored */
 };
 
 /*
@@ -41,14 +52,6 @@ struct substitute {
  */
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
 				const struct history_viewer *viewer, struct substitute *ret);
-
-/* Finds the latest version from which the pin @present was made, that has a whole or usable copy,
- * and of which the block @hole is no hole. For a lost root, @hole is @present. Unless @ret_vector
- * is NULL, it gets the vector of that version, or that of an origin. Returns 0, -ENOENT, or -errno.
- */
-int last_versions_find_source(const struct store_txn *txn, const struct cid *present,
-			      const struct cid *hole, struct substitute *ret,
-			      struct version_vector *ret_vector);
 
 /* ---- how long a last version stays ---- */
 

@@ -113,24 +113,18 @@ static int last_edit_of_alice(void *arg, const struct version_vector *vector, ui
 	return 0;
 }
 
-/* Returns the number of the source for @hole, or without one that of Alice's fallback, or 0. */
-static unsigned substitute_of(struct store_fix *f, unsigned present, unsigned hole)
+/* Returns the number of Alice's fallback, or 0. */
+static unsigned fallback_of(struct store_fix *f, unsigned present)
 {
 	static const struct history_viewer alice = { .last_edit = last_edit_of_alice };
-	const struct cid cid = fix_cid(present), block = fix_cid(hole);
+	const struct cid cid = fix_cid(present);
 	struct store_txn *t = store_fix_read(f);
 	struct substitute found;
-	const int r = hole ? last_versions_find_source(t, &cid, &block, &found, NULL)
-			   : last_versions_find_fallback(t, &cid, &alice, &found);
+	const int r = last_versions_find_fallback(t, &cid, &alice, &found);
 
 	store_read_end(t);
 	assert_true(r == 0 || r == -ENOENT);
 	return r == 0 ? fix_number(&found.cid) : 0;
-}
-
-static unsigned fallback_of(struct store_fix *f, unsigned present)
-{
-	return substitute_of(f, present, 0);
 }
 
 static int list_all_pins(void *txn, const struct version_vector *vector, struct buf *ret)
@@ -319,7 +313,6 @@ RECORDS_TEST(each_new_hole_keeps_one_version)
 	assert_int_equal(LAST_UNPIN, fate_of(f, 2));
 	assert_int_equal(LAST_KEEP, fate_of(f, 3));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 4));
-	assert_int_equal(3, substitute_of(f, 5, 'b'));
 	put(f, 5, PRESENT, WHOLE, .bob = 5);
 	assert_int_equal(LAST_UNPIN, fate_of(f, 1));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 3));
