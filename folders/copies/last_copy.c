@@ -21,6 +21,7 @@
 #include "folders/merging/splits.h"
 #include "folders/versions/sweep.h"
 #include "store/checks.h"
+#include "store/holes.h"
 #include "store/last_versions.h"
 #include "store/notes.h"
 #include "types/hash.h"
@@ -34,11 +35,20 @@
 #define ROWS_AT_ONCE 4096 /* the most pins of histories that one step reads */
 #define ASK_MS 3000       /* the least time between two questions to the holders */
 #define REPORTED_MAX 20   /* Further kept versions are reported when these are released. */
+/* A holder's copy with holes may need this long for its check, or to heal. */
+#define REFUSED_MS (10 * 60 * 1000)
 
 /* A note whose version may be unpinned. */
 struct ending {
 	struct note note;
 	const struct confirm *question; /* whether holders have the present version, or NULL */
+};
+
+/* A last version that cannot be handed over, because the copies of the holders have holes. */
+struct refusal {
+	uint64_t cid_hash;
+	int64_t first_ms,
+	    last_ms; /* the monotonic times of such answers; @last_ms is 0 if unused */
 };
 
 struct last_copy {
@@ -55,6 +65,7 @@ struct last_copy {
 	/* The problems of the notes before @place, and those of the last round over all notes.
 	 * folders.lock protects the latter. */
 	struct problems found, reported;
+	struct refusal refusals[REPORTED_MAX];
 };
 
 /* Caches the history of the last name, because consecutive notes often have the same name. */
@@ -150,6 +161,26 @@ static void on_ended(struct tracker_batch *batch, int status)
 	work_end(folders->cluster);
 }
 
+/* Returns the refusal of @cid, or else a free slot that is prepared for it, or NULL. */
+static struct refusal *refusal_of(struct last_copy *last_copy, const struct cid *cid)
+{
+	const uint64_t cid_hash = hash_short(cid->bytes, cid->len);
+	const int64_t now_ms = clock_mono_ms();
+	struct refusal *unused = NULL;
+
+	for (size_t i = 0; i < REPORTED_MAX; i++) {
+		struct refusal *refusal = &last_copy->refusals[i];
+
+		if (refusal->last_ms == 0 || now_ms - refusal->last_ms > REFUSED_MS)
+			unused = refusal;
+		else if (refusal->cid_hash == cid_hash)
+			return refusal;
+	}
+	if (unused)
+		*unused = (struct refusal){ .cid_hash = cid_hash, .first_ms = now_ms };
+	return unused;
+}
+
 static void on_answered(void *arg)
 {
 	struct last_copy *last_copy = arg;
@@ -157,8 +188,14 @@ static void on_answered(void *arg)
 
 	for (size_t i = 0; i < last_copy->n; i++) {
 		const struct confirm *question = last_copy->endings[i].question;
+		struct refusal *refusal = NULL;
 
-		any |= !question || question->pinned >= question->needed;
+		if (!question || question->pinned >= question->needed)
+			any = true;
+		else if (question->pinned == 0 && question->usable > 0)
+			refusal = refusal_of(last_copy, &last_copy->endings[i].note.cid);
+		if (refusal)
+			refusal->last_ms = clock_mono_ms();
 	}
 	if (!any || last_copy->folders->cluster->closing) {
 		last_copy->again = false;
@@ -170,17 +207,26 @@ static void on_answered(void *arg)
 	tracker_submit(last_copy->folders->cluster->tracker, &last_copy->batch);
 }
 
-/* Adds the question whether the holders have the present version, unless the previous note has
- * added it. Returns NULL if it cannot be asked in this step. */
+static bool is_partial(const struct store_txn *txn, const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	return holes_get_copy(txn, cid, &copy) != -ENOENT;
+}
+
+/* Adds the question whether the holders have @present without a hole that @last lacks, unless the
+ * previous question has the same answer. Returns NULL if it cannot be asked in this step. */
 static struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
-				    const struct cid *present)
+				    const struct cid *last, const struct cid *present)
 {
 	struct confirms *questions = &last_copy->questions;
+	struct confirm *previous = questions->n > 0 ? &questions->v[questions->n - 1] : NULL;
 	struct confirm *question = NULL;
 	struct pin pin;
 
-	if (questions->n > 0 && cid_equal(&questions->v[questions->n - 1].cid, present))
-		return &questions->v[questions->n - 1];
+	if (previous && cid_equal(&previous->cid, present) && !is_partial(txn, last) &&
+	    !is_partial(txn, &previous->replaced))
+		return previous;
 	if (!last_copy->folders->cluster->rpc || questions->n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
@@ -188,6 +234,10 @@ static struct confirm *add_question(struct last_copy *last_copy, const struct st
 	if (pinset_read(txn, present, &pin, NULL) == 0)
 		question = confirms_add_pin(questions, last_copy->folders->cluster, &pin);
 	pin_deinit(&pin);
+	if (question) {
+		question->accepts_holes = true;
+		cid_copy(&question->replaced, last);
+	}
 	return question;
 }
 
@@ -227,19 +277,30 @@ static void spare_bases(struct last_copy *last_copy)
 	buf_deinit(&bases);
 }
 
-/* Reports the version of @note if the wait for @present, or for a move, has ended with a hole.
- * After damage, its own check comes first, since that may find the same hole. */
-static void report_if_lasting(struct last_copy *last_copy, const struct store_txn *txn,
-			      const struct note *note, const struct cid *present)
+/* Returns whether the version of @note stays because a wait has ended with a hole. */
+static bool is_lasting(struct last_copy *last_copy, const struct store_txn *txn,
+		       const struct note *note, const struct last_verdict *verdict)
+{
+	const struct refusal *refusal;
+
+	if (verdict->fate == LAST_KEEP)
+		return cid_defined(&verdict->present)
+			   ? last_versions_sum_up_holes(txn, &verdict->present).has_accepted
+			   : sweep_has_failed_move(last_copy->folders);
+	refusal = verdict->fate == LAST_HAND_OVER ? refusal_of(last_copy, &note->cid) : NULL;
+	return refusal && refusal->last_ms - refusal->first_ms >= REFUSED_MS;
+}
+
+/* After damage, the check of the version comes first, since it may find the same hole. */
+static void report(struct last_copy *last_copy, const struct store_txn *txn,
+		   const struct note *note)
 {
 	char name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1], new_name[sizeof("kept-abcd1234")];
 	struct check_record record;
 	size_t n;
 
 	checks_get(txn, &note->cid, &record);
-	if (last_copy->found.n == REPORTED_MAX || record.damaged_ns != 0 ||
-	    (cid_defined(present) ? !last_versions_sum_up_holes(txn, present).has_accepted
-				  : !sweep_has_failed_move(last_copy->folders)))
+	if (last_copy->found.n == REPORTED_MAX || record.damaged_ns != 0)
 		return;
 	name_shown(note->folder, strlen(note->folder), name);
 	n = cid_format(&note->cid, cid);
@@ -272,12 +333,12 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 
 		if (read_verdict(txn, &note, &reading, &verdict) < 0)
 			continue;
-		if (verdict.fate == LAST_KEEP) {
-			report_if_lasting(last_copy, txn, &note, &verdict.present);
+		if (is_lasting(last_copy, txn, &note, &verdict))
+			report(last_copy, txn, &note);
+		if (verdict.fate == LAST_KEEP)
 			continue;
-		}
 		question = verdict.fate == LAST_HAND_OVER
-			       ? add_question(last_copy, txn, &verdict.present)
+			       ? add_question(last_copy, txn, &note.cid, &verdict.present)
 			       : NULL;
 		if (verdict.fate == LAST_HAND_OVER && !question)
 			continue;
