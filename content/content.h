@@ -30,6 +30,7 @@
 
 #include "content/overlay/version.h"
 #include "ipfs/kubo.h"
+#include "store/holes.h"
 #include "store/store.h"
 #include "types/peerid.h"
 #include "types/problem.h"
@@ -65,8 +66,12 @@ struct content_cluster {
 	 * The last case concerns a peer that normally stores no pinned content, as with the option
 	 * fuse.on_demand. Such a peer makes an exception if the pin is meant for all peers, but
 	 * none of the peers that do store content answers.
+	 *
+	 * It can also return VERSION_SAFE_WITH_HOLES (overlay/version.h).
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
+	/* Asks the members for @block, which takes some seconds. The callback may be NULL. */
+	enum block_fate (*ask_for_block)(void *arg, const struct cid *block);
 	/* Waits until the holds that @hold has taken are on the disk. Call it before Kubo pins
 	 * their CIDs, so that the next start can remove these pins after a crash. */
 	void (*await_holds)(void *arg);
@@ -97,6 +102,11 @@ struct content_cluster {
 	void (*delay_gc)(void *arg, bool delays);
 	/* Reports that @block of the pin @cid is damaged, or that no node has sent it. */
 	void (*report_damage)(void *arg, const struct cid *cid, const struct cid *block);
+	/* Returns whether @block is a hole of a copy on this peer, and then sets @ret. The callback
+	 * may be NULL. */
+	bool (*find_hole)(void *arg, const struct cid *block, struct hole_facts *ret);
+	/* Reports that Kubo has got a block for which @find_hole has returned true. */
+	void (*retry_holes)(void *arg);
 	/*
 	 * Counts the removal of the pin @cid towards the mass-removal limit, which guards against
 	 * removing too many pins in a short time. Returns:
@@ -228,6 +238,11 @@ int content_progress(struct content *content, struct buf *out);
  * the pinset. Also returns true if the answer is unknown: content.lock stays busy for 100 ms, or
  * the redo log has not been replayed yet. */
 bool content_has_unstored(struct content *content, const char *name);
+
+/* Returns whether the log may be about to give Kubo blocks that Kubo has lost. That is not so while
+ * the attempts to do it fail. Also returns true if the answer is unknown, as content_has_unstored.
+ */
+bool content_is_resending(struct content *content);
 
 /*
  * Reports the changes in files/ that need the attention of a user. For

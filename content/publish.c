@@ -29,6 +29,7 @@
 #define ROOM_MS 50 /* interval of the checks for disk space while Kubo collects garbage */
 #define REST_MS (5 * 60 * 1000) /* the longest sleep of an idle publisher */
 #define PAUSE_CHECK_MS 100
+#define ASK_MS 5000 /* The members are asked for a block that has not arrived in this time. */
 /* The blocks of a hold are first hashed when its version has not been safe for HOLD_CHECK_MS. */
 #define HOLD_CHECK_MS 1500
 #define HOLD_REST_FACTOR 10
@@ -57,6 +58,60 @@ static int result_of(struct publisher *publisher, const struct blocking_kubo *ku
 	return r;
 }
 
+static bool find_hole(const struct publisher *publisher, const struct cid *cid,
+		      struct hole_facts *ret)
+{
+	const struct content_cluster *cluster = &publisher->content->cluster;
+
+	return cluster->find_hole && cluster->find_hole(cluster->arg, cid, ret);
+}
+
+static enum block_fate ask_for_block(void *arg, const struct cid *cid)
+{
+	struct publisher *publisher = arg;
+	const struct content_cluster *cluster = &publisher->content->cluster;
+	struct hole_facts hole;
+
+	if (find_hole(publisher, cid, &hole) && hole.is_lost)
+		return FATE_LOST;
+	return cluster->ask_for_block ? cluster->ask_for_block(cluster->arg, cid) : FATE_OPEN;
+}
+
+/* Gets a block from Kubo for an attempt. Returns -EIO, without the usual timeout, for an accepted
+ * hole and for a block that no reachable member has. But after a failure, the next attempt gives
+ * the nodes outside the cluster their time. */
+static int fetch_block(struct publisher *publisher, const struct cid *cid, struct buf *ret)
+{
+	struct blocking_kubo *kubo = &publisher->kubo;
+	const int64_t timeout_ms = kubo->block_timeout_ms;
+	struct hole_facts hole;
+	int r;
+
+	if (find_hole(publisher, cid, &hole) && hole.is_accepted) {
+		r = blocking_kubo_get_local(kubo, cid, ret);
+		if (r != -ENOENT)
+			return r;
+	} else {
+		const bool is_patient = publisher->change->status < 0 && !publisher->has_waited;
+
+		kubo->block_timeout_ms = is_patient ? timeout_ms : ASK_MS;
+		r = blocking_kubo_get_block(kubo, cid, ret);
+		kubo->block_timeout_ms = timeout_ms;
+		if (r != -ETIMEDOUT)
+			return r;
+		publisher->has_waited = true;
+		if (ask_for_block(publisher, cid) == FATE_OPEN)
+			return is_patient ? r : blocking_kubo_get_block(kubo, cid, ret);
+	}
+	if (kubo_damage_find(cid, &kubo->error) < 0)
+		return -EIO;
+	return err_set(
+	    &kubo->error, -EIO,
+	    "no reachable machine has the block %s: switch on the machines that are off, "
+	    "or remove those that are lost with peers/remove",
+	    cid_text(cid).s);
+}
+
 /* Reads a block from the cache, from Kubo's files, or with a request to Kubo, in that order. */
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
@@ -76,7 +131,12 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 		return 0;
 	if (kubo_disk_find(content->config, &repository) != KUBO_DISK_NONE)
 		kubo_disk_read_or_discard(&repository, cid, &data, &n);
-	r = data ? buf_append(ret, data, n) : blocking_kubo_get_block(&publisher->kubo, cid, ret);
+	if (data)
+		r = buf_append(ret, data, n);
+	else if (publisher->change)
+		r = fetch_block(publisher, cid, ret);
+	else
+		r = blocking_kubo_get_block(&publisher->kubo, cid, ret);
 	free(data);
 	if (r == -ETIMEDOUT && kubo_damage_find(cid, &publisher->kubo.error) < 0)
 		r = -EIO;
@@ -235,6 +295,15 @@ static int check_hold(void *arg, const struct hold *hold)
 	return result_of(publisher, &publisher->kubo, r == -EIO ? -ENOENT : r);
 }
 
+static int verify_hold(void *arg, const struct hold *hold)
+{
+	struct publisher *publisher = arg;
+	const int r = upload_check_hold(&publisher->kubo, hold);
+
+	publisher->probes |= r == -ENOENT;
+	return result_of(publisher, &publisher->kubo, r);
+}
+
 static void release_hold(void *arg, const struct hold *hold)
 {
 	const struct content_cluster *cluster = &((struct publisher *)arg)->content->cluster;
@@ -330,14 +399,13 @@ static int has_safe_successor(void *arg, const struct version_vector *vector)
 	struct buf list = BUF_INIT(0);
 	const int r = heads_list_successors(content, vector, &list);
 	const struct cid *successors = (const void *)list.data;
-	bool found = false;
+	int safe = 0;
 	struct err unsafe;
 
-	for (size_t i = 0; r == 0 && !found && i < list.len / sizeof(*successors); i++)
-		found =
-		    content->cluster.is_safe(content->cluster.arg, &successors[i], &unsafe) == 1;
+	for (size_t i = 0; r == 0 && safe <= 0 && i < list.len / sizeof(*successors); i++)
+		safe = content->cluster.is_safe(content->cluster.arg, &successors[i], &unsafe);
 	buf_deinit(&list);
-	return found;
+	return safe > 0 ? safe : 0;
 }
 
 /* ---- the lock and the log ---- */
@@ -404,6 +472,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .end_upload = end_upload,
 				    .cancel_upload = cancel_upload,
 				    .check_hold = check_hold,
+				    .verify_hold = verify_hold,
 				    .pin = pin,
 				    .is_safe = is_safe,
 				    .has_safe_successor = has_safe_successor,
@@ -431,7 +500,7 @@ static void attempt(struct publisher *publisher, struct change *change)
 
 	publisher->change = change;
 	publisher->cached = publisher->sent = 0;
-	publisher->lacks_room = false;
+	publisher->lacks_room = publisher->has_waited = false;
 	publisher->awaits_batches = true;
 	publisher->probes = change->status == -EIO || change->status == -EREMOTEIO;
 	publisher->expected =

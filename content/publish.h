@@ -47,6 +47,7 @@ struct publisher {
 	/* A hold or the previous attempt has failed in a way that suggests lost blocks. So Kubo has
 	 * to look for each block before the block is sent. */
 	bool probes;
+	bool has_waited; /* The attempt has waited for a block in vain. */
 };
 
 /* Creates the publisher's two Kubo clients. A client that an earlier call has created is kept.

@@ -289,6 +289,23 @@ bool content_has_unstored(struct content *content, const char *name)
 	return ret;
 }
 
+bool content_is_resending(struct content *content)
+{
+	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
+	bool ret;
+
+	if (!content->data_folder)
+		return false;
+	if (pthread_mutex_timedlock(&content->lock, &until) != 0)
+		return true;
+	ret = !content->log.is_loaded;
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
+		ret |=
+		    change_has_version(change) && !change_has_blocks(change) && change->status == 0;
+	pthread_mutex_unlock(&content->lock);
+	return ret;
+}
+
 /* ---- health/problems ---- */
 
 /* Returns why @change could not be stored for STUCK_MS, or NULL if it is not stuck. */

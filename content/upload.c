@@ -132,11 +132,16 @@ static int heal_block(struct upload *upload, const struct cid *cid, const void *
  * power failure during an upload. */
 static int heal_if_damaged(struct upload *upload, const struct cid *cid, const void *data, size_t n)
 {
+	const struct content_cluster *cluster = upload->cluster;
 	const struct path *repository = &upload->repository;
+	struct hole_facts hole = { .was_present = false };
 
+	upload->fills_hole |= cluster->find_hole && cluster->find_hole(cluster->arg, cid, &hole);
 	if (upload->has_repository && kubo_disk_compare(repository, cid, data, n) == -EIO)
 		return heal_block(upload, cid, data, n, !kubo_disk_discard(repository, cid));
-	return kubo_damage_find(cid, NULL) < 0 ? heal_block(upload, cid, data, n, false) : 0;
+	return hole.was_present || kubo_damage_find(cid, NULL) < 0
+		   ? heal_block(upload, cid, data, n, false)
+		   : 0;
 }
 
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n)
@@ -195,6 +200,13 @@ static int finish_request(struct upload *upload)
 	return blocking_kubo_import_end(&upload->kubo, false);
 }
 
+static void report_filled_holes(struct upload *upload)
+{
+	if (upload->fills_hole)
+		upload->cluster->retry_holes(upload->cluster->arg);
+	upload->fills_hole = false;
+}
+
 int upload_commit(struct upload *upload, bool syncs, struct hold *ret)
 {
 	const struct content_cluster *cluster = upload->cluster;
@@ -206,6 +218,7 @@ int upload_commit(struct upload *upload, bool syncs, struct hold *ret)
 	cluster->hold(cluster->arg, &held);
 	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
 	r = finish_request(upload);
+	report_filled_holes(upload);
 	if (r == 0 && !upload->excludes_gc)
 		r = blocking_kubo_pin_unless_busy(&upload->kubo, &held);
 	if (r == -ENOENT) /* A collection has taken the hold, which upload_check_hold reports. */
@@ -235,6 +248,7 @@ void upload_reset(struct upload *upload)
 		blocking_kubo_import_end(&upload->kubo, true);
 	upload->is_running = false;
 	upload->kubo.error.code = 0;
+	report_filled_holes(upload); /* heal_block does not wait for the commit. */
 	buf_deinit(&upload->out);
 	buf_deinit(&upload->entries);
 	delay_gc(upload, false);

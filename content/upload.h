@@ -31,6 +31,7 @@ struct upload {
 	 * pinned. The caller may set this before the first block. */
 	bool excludes_gc;
 	bool delays_gc;  /* The upload postpones the automatic garbage collections. */
+	bool fills_hole; /* One of the blocks is a hole, and the peer has not been told yet. */
 	bool is_running; /* The request to Kubo has started. */
 	char type[80];   /* content type of the request, with the multipart boundary */
 	struct buf out;  /* buffered bytes of the request body */

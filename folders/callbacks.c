@@ -225,6 +225,26 @@ static void report_damage(void *arg, const struct cid *cid, const struct cid *bl
 	mbox_post(report->cluster->opt.mbox, &report->msg);
 }
 
+static bool find_hole(void *arg, const struct cid *block, struct hole_facts *ret)
+{
+	struct store_txn *txn;
+	int r = store_read(cluster_of(arg)->opt.store, &txn);
+
+	if (r < 0)
+		return false;
+	r = holes_find(txn, block, ret);
+	store_read_end(txn);
+	return r == 0;
+}
+
+static void retry_holes(void *arg)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	if (tracker)
+		tracker_retry_holes(tracker);
+}
+
 static int request_room(void *arg, uint64_t bytes, struct err *e)
 {
 	struct tracker *tracker = tracker_of(arg);
@@ -307,6 +327,8 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .delay_unpins = delay_unpins,
 					 .delay_gc = delay_gc,
 					 .report_damage = report_damage,
+					 .find_hole = find_hole,
+					 .retry_holes = retry_holes,
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,

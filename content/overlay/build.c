@@ -34,6 +34,8 @@ static int link_base(struct build *build, const struct base *base, bool needs_si
 		r = build_get(build, &base->cid, &bytes, &block);
 		if (r == 0)
 			blocks = bytes.len + blocks_below(block);
+		if (block_is_gone(r)) /* A hole can be moved, and its size stays unknown. */
+			r = 0;
 	}
 	buf_deinit(&bytes);
 	return r < 0 ? r : build_link(build, &base->cid, blocks, ret);

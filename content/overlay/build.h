@@ -196,6 +196,13 @@ static inline bool block_is_missing(int result)
 	       result == BLOCK_IS_LOST;
 }
 
+/* Returns whether the error @result means that the block is damaged or a hole, so that waiting for
+ * the network does not help. */
+static inline bool block_is_gone(int result)
+{
+	return result == -EIO;
+}
+
 /* Reads a block from the cache or from Kubo into @bytes, and decodes it. @ret points into
  * @bytes. */
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret);

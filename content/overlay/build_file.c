@@ -447,6 +447,8 @@ static int build_tree(struct file *file, struct part *ret)
 	if (!cid_defined(&base->cid) || base->size == 0 || file->size <= span(file, 0))
 		return new_tree(file, height_for(file, file->size), 0, file->size, ret);
 	r = rewrite(file, &root, ret);
+	if (block_is_missing(r) && is_overwritten(file, 0, smaller(base->size, file->size)))
+		return new_tree(file, height_for(file, file->size), 0, file->size, ret);
 	while (r == 0 && ret->bytes < file->size) { /* the root is full, and gets a parent */
 		struct parent parent = { .n = 0 };
 

@@ -37,6 +37,12 @@ static void release_holds(struct buf *holds, size_t bytes, const struct version_
 		memmove(holds->data, holds->data + bytes, holds->len);
 }
 
+static void note_lost_hold(struct change *change)
+{
+	change->lost_holds++;
+	publish_state_move(PUBLISH_HOLD_LOST, &change->publish);
+}
+
 /* Checks one hold of the pending version. Peers copy the new blocks from the local Kubo, so the
  * version is built again if Kubo has lost the hold, or if an earlier process has made the holds. */
 static int check_next_hold(struct change *change, const struct version_io *io)
@@ -55,8 +61,30 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 	io->lock(io->arg);
 	if (r != -ENOENT)
 		return r;
-	change->lost_holds++;
-	publish_state_move(PUBLISH_HOLD_LOST, &change->publish);
+	note_lost_hold(change);
+	return 0;
+}
+
+/* Turns a result of version_io.is_safe into 1, 0 or -errno. A copy with holes counts only if Kubo
+ * has all blocks that were made from the log, because none of them is a hole then. */
+static int rule_out_own_holes(struct change *change, const struct version_io *io, int safe)
+{
+	int r = 0;
+
+	if (safe != VERSION_SAFE_WITH_HOLES)
+		return safe;
+	if (change->publish.blocks != PUBLISH_BLOCKS_HELD)
+		return 0;
+	for (size_t i = 0; r == 0 && i < count_holds(change); i++) {
+		const struct hold hold = ((struct hold *)(void *)change->holds.data)[i];
+
+		io->unlock(io->arg);
+		r = io->verify_hold(io->arg, &hold);
+		io->lock(io->arg);
+	}
+	if (r != -ENOENT)
+		return r < 0 ? r : 1;
+	note_lost_hold(change);
 	return 0;
 }
 
@@ -146,6 +174,16 @@ static int choose_root(struct job *job)
 	return build_send(&job->build, &root->link);
 }
 
+/* Returns whether a user has written the stored bytes again, and no holder is known to have them
+ * all. Their blocks can then fill a hole. */
+static bool may_heal(const struct job *job)
+{
+	const struct version_io *io = job->build.io;
+
+	return job->build.uploaded > 0 && cid_defined(&job->state.base) &&
+	       io->is_safe(io->arg, &job->state.base) != 1;
+}
+
 /* Builds, stamps and uploads the snapshot. Runs without the lock. */
 static int upload(struct job *job)
 {
@@ -153,7 +191,7 @@ static int upload(struct job *job)
 	int r = build_name(&job->build, job->change->name);
 
 	job->has_times = r == 0;
-	if (r == 1)
+	if (r == 1 && !may_heal(job))
 		io->cancel_upload(io->arg);
 	if (r >= 0)
 		r = choose_root(job);
@@ -451,6 +489,7 @@ static bool is_safely_merged(struct overlay *overlay, struct change *change,
 		io->unlock(io->arg);
 		r = io->has_safe_successor(io->arg, &vector);
 		io->lock(io->arg);
+		r = rule_out_own_holes(change, io, r);
 	}
 	version_vector_deinit(&vector);
 	return r == 1 && !change_is_dirty(change);
@@ -471,9 +510,12 @@ static int check_version(struct overlay *overlay, struct change *change,
 	io->unlock(io->arg);
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
+	safe = rule_out_own_holes(change, io, safe);
 	use = io->name_use(io->arg, change->name, &state.version);
 	/* Another peer may have pinned the same CID under another name at the same time. But if the
 	 * pin is still the one that this peer has made, a user has only renamed it. */
+	if (change_needs_rebuild(change))
+		return 0;
 	if (is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version))
 		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 	/* A removed pin protects no blocks, so later changes must not be built on its content. */

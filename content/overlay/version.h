@@ -72,6 +72,16 @@ struct hold {
 /* Copies the CID that @hold pins to @ret. */
 void hold_cid(const struct hold *hold, struct cid *ret);
 
+/* A result of version_io.is_safe. */
+#define VERSION_SAFE_WITH_HOLES 2
+
+/* What the members say about a block that the local Kubo has not fetched. */
+enum block_fate {
+	FATE_OPEN,    /* It may arrive soon, or this peer cannot tell, as when it is offline. */
+	FATE_AWAITED, /* No reachable member has it, but one that is off may. */
+	FATE_LOST,    /* No member can send it any more (store/holes.h). */
+};
+
 /* The callbacks through which one attempt uses Kubo, the cluster and the lock of the overlay. The
  * callbacks from @get_block to @record_stamp are called without the lock. The callbacks from
  * @sync_log on are called with the lock. All return 0 or -errno unless they say otherwise. */
@@ -111,6 +121,9 @@ struct version_io {
 	/* Returns 0 if Kubo still has @hold, -ENOENT if Kubo has lost it, or another -errno. */
 	int (*check_hold)(void *arg, const struct hold *hold);
 
+	/* Does the same, but always hashes all blocks of @hold. */
+	int (*verify_hold)(void *arg, const struct hold *hold);
+
 	/* Applies @pin to the pinset, and waits for the result. After an error, the change may
 	 * still have been committed. */
 	int (*pin)(void *arg, const struct version_pin *pin);
@@ -120,16 +133,18 @@ struct version_io {
 	 *
 	 *   1       if a peer to which the pin is allocated stores all blocks of the pin, or if the
 	 *           pin was removed, so that nothing is left to store;
+	 *   2       (VERSION_SAFE_WITH_HOLES) if such a peer has a usable partial copy, and the
+	 *           local Kubo has none of its holes. The log may still have one;
 	 *   0       if the version is not safe yet;
 	 *   -errno  after an error; -EIO means that a peer reports a failure.
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
-	/* Returns 1 if a present version, under any name, includes all edits of @vector and is
-	 * safe, and otherwise 0. This is needed because the version that @vector describes may
-	 * never become safe itself. It can still contain files that other peers deleted long ago,
-	 * and whose blocks no peer has any more. A merge with the versions of those peers drops
-	 * these files, so the merged version can become safe. */
+	/* Returns the result of @is_safe for a safe present version, under any name, that includes
+	 * all edits of @vector, or 0 if there is none. This is needed because the version that
+	 * @vector describes may never become safe itself. It can still contain files that other
+	 * peers deleted long ago, and whose blocks no peer has any more. A merge with the versions
+	 * of those peers drops these files, so the merged version can become safe. */
 	int (*has_safe_successor)(void *arg, const struct version_vector *vector);
 
 	/* Chooses the stamp for an edit of @base, as actors_take in content/actors.h does. */
