@@ -44,10 +44,18 @@ static void leave_partner(struct change *change)
 	change->partner = NULL;
 }
 
+void change_end_replay(struct change *change)
+{
+	if (change->replayed.map)
+		redo_release_snapshot(&change->replayed);
+	change->replayed_s = 0;
+}
+
 static void change_free(struct overlay *overlay, struct change *change)
 {
 	hash_table_remove(&overlay->changes.by_name, &change->by_name);
 	list_del(&change->link);
+	change_end_replay(change);
 	leave_partner(change);
 	buf_deinit(&change->holds);
 	buf_deinit(&change->built);
@@ -158,12 +166,40 @@ int change_commit(struct overlay *overlay, struct change *change, struct name_st
 	return change_end_batch(overlay, change, state);
 }
 
+int change_take_snapshot(struct overlay *overlay, struct change *change, struct redo_snapshot *ret)
+{
+	struct name_state state;
+	int r;
+
+	change_read_state(overlay, change, &state);
+	state.frozen_s = overlay->now_ns / NS_PER_S;
+	/* This batch also gives each snapshot a sequence number of its own. */
+	r = change_commit(overlay, change, &state);
+	if (r < 0)
+		return r;
+	redo_take_snapshot(&overlay->log, ret);
+	change->frozen = ret->seq;
+	change->bytes = change->count = 0;
+	return 0;
+}
+
+/* Runs before each change, so that a new change never gets the time of replayed ones. */
+static void set_replayed_apart(struct overlay *overlay, struct change *change)
+{
+	if (change->replayed_s && !change->replayed.map &&
+	    (!change_is_dirty(change) ||
+	     change_take_snapshot(overlay, change, &change->replayed) < 0))
+		change_end_replay(change);
+}
+
 /* Marks a name dirty. @base is its pin if the name enters the overlay, and otherwise NULL. */
 static int touch(struct overlay *overlay, struct change *change, const struct cid *base)
 {
-	const bool is_first = change->changed <= change->frozen;
 	struct name_state state;
+	bool is_first;
 
+	set_replayed_apart(overlay, change);
+	is_first = change->changed <= change->frozen;
 	overlay->base->changed(overlay->arg, change, !change_is_dirty(change));
 	if (base || is_first || change->caller.uid != change->logged_uid) {
 		int r;
@@ -257,6 +293,9 @@ int change_note_move(struct overlay *overlay, struct change *to, struct change *
 	if (to == from)
 		return 0;
 	assert(to && from);
+	/* The order of the two names relies on snapshots that are taken after the move. */
+	change_end_replay(to);
+	change_end_replay(from);
 	leave_partner(to);
 	leave_partner(from);
 	to->partner = from;

@@ -26,6 +26,7 @@
 #include "content/overlay/activity.h"
 #include "content/overlay/items.h"
 #include "content/overlay/publish_state.h"
+#include "content/overlay/redo.h"
 #include "util/err.h"
 #include "util/hash_table.h"
 #include "util/list.h"
@@ -103,6 +104,12 @@ struct change {
 	/* Until this time, files that are open for writing can delay such a version. It is 0 unless
 	 * they have done so since the name last followed one. */
 	int64_t spares_until_ms;
+
+	/* The Unix time of the changes that a start has found in the log, until a version has them;
+	 * otherwise 0. If the name changes before that, @replayed keeps those changes apart. It has
+	 * no map at other times. */
+	int64_t replayed_s;
+	struct redo_snapshot replayed;
 
 	bool busy;         /* an attempt to store the name is running */
 	int status;        /* result of the last attempt: 0 or -errno */

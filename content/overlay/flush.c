@@ -175,6 +175,7 @@ static int flush_name(struct overlay *overlay, struct change *change, const stru
 	change->oldest = change_is_dirty(change) ? state.stored + 1 : 0;
 	change->safe_s = state.safe_s;
 	publish_state_move(PUBLISH_FLUSHED, &change->publish);
+	change_end_replay(change);
 	change->superseded = 0;
 	change->follow_ms = 0;
 	buf_deinit(&change->built);

@@ -133,6 +133,10 @@ int name_put_origin(struct overlay *overlay, const char *name, const struct cid 
  * name yet. Returns the new struct, or NULL if out of memory. */
 struct change *change_add(struct overlay *overlay, const char *name);
 
+/* Ends the special treatment of the changes that a start has found in the log (change.replayed_s).
+ * The next version then has all changes of the name, and the present time. */
+void change_end_replay(struct change *change);
+
 /* Frees every struct change, and leaves an empty table. */
 void changes_deinit(struct overlay *overlay);
 
@@ -181,6 +185,9 @@ int change_commit(struct overlay *overlay, struct change *change, struct name_st
 /* Adds @state as the ITEM_NAME of the name to the open batch, and commits the batch. First sets
  * @state->uid to the user in @change->caller. Returns 0 or -errno. */
 int change_end_batch(struct overlay *overlay, struct change *change, struct name_state *state);
+
+/* Takes the snapshot for the next version of the name. Returns 0 or -errno. */
+int change_take_snapshot(struct overlay *overlay, struct change *change, struct redo_snapshot *ret);
 
 /* Returns whether all changes of the name are safe, and no attempt is running. */
 bool change_is_idle(const struct change *change);

@@ -14,6 +14,7 @@ struct job {
 	struct change *change;
 	struct redo_snapshot snapshot;
 	struct build build;
+	int64_t time_s;          /* the Unix time for the stamp of the version */
 	struct name_state state; /* the state of the name at the snapshot */
 	/* The name of the pin. It is the top-level name with its escapes decoded, such as "a/b" for
 	 * "a%2Fb". */

@@ -374,8 +374,8 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 	int r;
 
 	if (!change || overlay->is_paused || change->busy || change_has_version(change) ||
-	    change_needs_rebuild(change) || overlay->now_ms < change->follow_ms ||
-	    !name_state_find(overlay->log.map, name, &state))
+	    change_needs_rebuild(change) || change->replayed.map ||
+	    overlay->now_ms < change->follow_ms || !name_state_find(overlay->log.map, name, &state))
 		return 0;
 	r = overlay->base->find(overlay->arg, &shown, NULL, name);
 	if (r == -ENOENT || (r == 0 && shown.kind != PLACE_BASE))

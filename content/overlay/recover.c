@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "content/overlay/internal.h"
+#include "util/clock.h"
 #include "util/order.h"
 
 #define DAMAGED_BYTES_MAX ((size_t)1 << 20) /* size limit of overlay.damaged */
@@ -353,6 +354,32 @@ static int mark_names_dirty(struct overlay *overlay)
 	return r;
 }
 
+/* Sets @change->replayed_s to the time at which a file was last changed or moved. The log can come
+ * from a backup, whose files must not win against those that were written after it. */
+static int date_changes(struct overlay *overlay, struct change *change)
+{
+	const int64_t now_s = overlay->now_ns / NS_PER_S;
+	struct buf list = BUF_INIT(0);
+	const int r = subtree_list(overlay->log.map, change->name, &list);
+	const struct visit *visits = (const void *)list.data;
+	struct name_state state;
+	struct inode inode;
+	int64_t last_s;
+
+	change_read_state(overlay, change, &state);
+	last_s = state.first_s;
+	for (size_t i = 0; i < list.len / sizeof(*visits); i++)
+		if (inode_find(overlay->log.map, ITEM_INODE, visits[i].entry.child, &inode) &&
+		    !S_ISDIR(inode.attr.mode) && !inode.draft.since_ns &&
+		    (inode.changed || visits[i].item->seq > inode.content) &&
+		    inode.attr.ctime_ns / NS_PER_S > last_s)
+			last_s = inode.attr.ctime_ns / NS_PER_S;
+	if (last_s > 0)
+		change->replayed_s = last_s < now_s ? last_s : now_s;
+	buf_deinit(&list);
+	return r;
+}
+
 /* ---- a start ---- */
 
 /* Repairs the replayed map, loads its names, and marks the inodes that damage has affected. */
@@ -400,6 +427,9 @@ int overlay_recover(struct overlay *overlay, struct err *e)
 	overlay->was_damaged |= damage.found;
 	if (r == 0)
 		r = restore_invariants(&recovery);
+	list_each_entry (struct change, change, &overlay->changes.all, link)
+		if (r == 0 && !change_is_safe(change))
+			r = date_changes(overlay, change);
 	buf_deinit(&recovery.suspects);
 	if (r < 0)
 		return e && e->code == r ? r : err_sys(e, r, "cannot read the log");
@@ -482,6 +512,10 @@ int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged,
 		if (r < 0)
 			break;
 	}
+	/* A snapshot from before the repair would have the damaged bytes. */
+	list_each_entry (struct change, change, &overlay->changes.all, link)
+		if (r < 0 || contents.len > 0)
+			change_end_replay(change);
 	if (r == 0 && contents.len > 0)
 		r = mark_owners_damaged(overlay, map, ITEM_INODE, &contents);
 	if (r == 0 && contents.len > 0)

@@ -460,6 +460,14 @@ void redo_take_snapshot(struct redo *log, struct redo_snapshot *ret)
 	log->frozen = log->seq;
 }
 
+void redo_copy_snapshot(struct redo *log, const struct redo_snapshot *snapshot,
+			struct redo_snapshot *ret)
+{
+	*ret = *snapshot;
+	ret->map = map_snapshot(snapshot->map);
+	list_add_tail(&log->snapshots, &ret->link);
+}
+
 void redo_release_snapshot(struct redo_snapshot *snapshot)
 {
 	list_del(&snapshot->link);

@@ -214,6 +214,10 @@ bool redo_is_tight(const struct redo *log);
 /* Takes a snapshot of the map in constant time. @ret must not move until it is released. */
 void redo_take_snapshot(struct redo *log, struct redo_snapshot *ret);
 
+/* Makes @ret another snapshot of the same moment as @snapshot. */
+void redo_copy_snapshot(struct redo *log, const struct redo_snapshot *snapshot,
+			struct redo_snapshot *ret);
+
 /* Releases a snapshot, so that the cleaner can delete what only the snapshot needed. */
 void redo_release_snapshot(struct redo_snapshot *snapshot);
 

@@ -78,6 +78,7 @@ static int move_name(struct overlay *overlay, struct change *change, const char 
 
 	if (r < 0)
 		return r;
+	change_end_replay(change);
 	move_change(change, renamed);
 	/* The moved entry is newer than any snapshot, so flushing it takes another version. */
 	return entry_find(overlay->log.map, OVERLAY_ROOT, to) ? change_touch(overlay, renamed) : 0;

@@ -104,14 +104,16 @@ static int freeze(struct job *job)
 	r = job_read_vector(job);
 	if (r < 0)
 		return r;
-	job->state.frozen_s = overlay->now_ns / NS_PER_S;
-	/* This batch also gives each snapshot a sequence number of its own. */
-	r = change_commit(overlay, change, &job->state);
+	/* The state of a name that was removed since does not fit its replayed changes. */
+	if (change->replayed.map && job->state.ended > change->replayed.seq)
+		change_end_replay(change);
+	if (change->replayed.map)
+		redo_copy_snapshot(&overlay->log, &change->replayed, &job->snapshot);
+	else
+		r = change_take_snapshot(overlay, change, &job->snapshot);
 	if (r < 0)
 		return r;
-	redo_take_snapshot(&overlay->log, &job->snapshot);
-	change->frozen = job->snapshot.seq;
-	change->bytes = change->count = 0;
+	job->time_s = change->replayed_s ? change->replayed_s : overlay->now_ns / NS_PER_S;
 	activity_list_overwritten(&change->activity, change->covered, &job->overwritten);
 	job->build.map = job->snapshot.map;
 	return 0;
@@ -314,6 +316,7 @@ static int note(struct job *job)
 		return r;
 	buf_reset(early);
 	change->held_versions += job->has_hold;
+	change_end_replay(change);
 	publish_state_move(PUBLISH_NOTING, &change->publish);
 	/* The inodes get the CIDs of the new version, even if it equals the previous one. */
 	r = job_disown_previous(job);
@@ -327,6 +330,15 @@ static int note(struct job *job)
 		change->held_versions = job->has_hold;
 	}
 	return r;
+}
+
+/* Returns whether the replayed changes stay apart after their build has failed with @status. The
+ * later changes can be the remedy for any failure but a lack of Kubo or of the network. */
+static bool may_retry_replayed(struct overlay *overlay, int status)
+{
+	return (status == -ECONNREFUSED || status == -ECONNRESET || status == -EPIPE ||
+		status == -ETIMEDOUT) &&
+	       redo_has_room(&overlay->log, 0);
 }
 
 /* Takes a snapshot, uploads it, and records the version. Returns 1 if the version is already
@@ -353,6 +365,8 @@ static int build_version(struct overlay *overlay, struct change *change,
 		io->release_hold(io->arg, &job.hold);
 	else if (job.has_lost_before)
 		r = job_abandon_before(&job);
+	if (r < 0 && change->replayed.map && !may_retry_replayed(overlay, r))
+		change_end_replay(change);
 	release_holds(&job.build.early_holds, job.build.early_holds.len, io);
 	build_deinit(&job.build);
 	version_vector_deinit(&job.before);

@@ -158,7 +158,7 @@ static int can_be_stamped(struct job *job)
 static int choose_stamp(struct job *job, struct stamp *ret)
 {
 	const struct version_io *io = job->build.io;
-	const int r = io->take_stamp(io->arg, &job->before, job->state.frozen_s, ret);
+	const int r = io->take_stamp(io->arg, &job->before, job->time_s, ret);
 
 	if (r != -E2BIG)
 		return r;
@@ -167,7 +167,7 @@ static int choose_stamp(struct job *job, struct stamp *ret)
 	    "history. If a peer changes it before it has this version, see health/problems there",
 	    job->change->name);
 	version_vector_deinit(&job->before);
-	return io->take_stamp(io->arg, &job->before, job->state.frozen_s, ret);
+	return io->take_stamp(io->arg, &job->before, job->time_s, ret);
 }
 
 /* Replaces the folders in the build results by their stamped copies, which become the inodes'

@@ -176,6 +176,11 @@ void osim_set_stamp(struct osim_peer *peer, struct stamp stamp);
 
 /* ---- osim_model.c ---- */
 
+/* Remembers what the model has for the last snapshot of @change, unless that is known. */
+void osim_note_snapshot(const struct change *change);
+/* Returns what osim_expected has returned at the snapshot @seq. */
+uint64_t osim_expected_at(uint64_t seq);
+void osim_forget_snapshots(void);
 /* Returns a digest of the content that a version of the model has for a top-level name, or 0 if it
  * lacks the name. */
 uint64_t osim_expected(const char *name);

@@ -17,7 +17,6 @@
 #define MULTIHASH_BYTES 34
 #define PINS_MAX 1024
 #define HOLDS_MAX 1024
-#define SNAPSHOTS_KEPT 1024
 
 struct block {
 	struct hash_link link;
@@ -64,11 +63,6 @@ static struct {
 static uint32_t last_hold;
 static struct attempt *running;
 static unsigned n_got, n_put, n_pinned;
-/* What the model had at each snapshot. */
-static struct {
-	uint64_t seq, digest;
-} expected[SNAPSHOTS_KEPT];
-static size_t n_expected;
 
 /* ---- blocks ---- */
 
@@ -230,7 +224,8 @@ void osim_cluster_clear(void)
 	for (size_t i = 0; i < n_pins; i++)
 		version_vector_deinit(&pins[i].vector);
 	osim.here.n_actors = osim.there.n_actors = 0;
-	n_pins = n_expected = 0;
+	osim_forget_snapshots();
+	n_pins = 0;
 	n_got = n_put = n_pinned = 0;
 }
 
@@ -433,8 +428,11 @@ static int may_remove(void *arg, struct change *change, bool whole, struct cid *
 	return 0;
 }
 
+/* The model changes after the overlay, so it still fits a snapshot that this change has caused. */
 static void changed(void *arg, struct change *change, bool is_first)
 {
+	if (arg == &osim.here && change->replayed.map)
+		osim_note_snapshot(change);
 }
 
 static bool has_arrived(void *arg, const struct cid *cid)
@@ -470,9 +468,7 @@ static void unlock(void *arg)
 
 	if (attempt->peer == &osim.here && attempt->change->frozen != attempt->frozen) {
 		attempt->frozen = attempt->change->frozen;
-		expected[n_expected % SNAPSHOTS_KEPT].seq = attempt->frozen;
-		expected[n_expected++ % SNAPSHOTS_KEPT].digest =
-		    osim_expected(attempt->change->name);
+		osim_note_snapshot(attempt->change);
 	}
 	call_out(attempt, false);
 }
@@ -572,16 +568,12 @@ static void release_hold(void *arg, const struct hold *hold)
 /* A version is the model at the moment of its snapshot. */
 static void check_version(const struct change *change, const struct version_pin *version)
 {
-	size_t i = n_expected;
-
 	if (!osim.has_model || version->partial)
 		return;
-	while (expected[--i % SNAPSHOTS_KEPT].seq != change->covered)
-		assert_true(i > 0);
 	if (!cid_defined(version->cid))
-		assert_int_equal(0, expected[i % SNAPSHOTS_KEPT].digest);
+		assert_int_equal(0, osim_expected_at(change->covered));
 	else if (mark(version->cid->bytes, CID_BYTES))
-		assert_int_equal(expected[i % SNAPSHOTS_KEPT].digest,
+		assert_int_equal(osim_expected_at(change->covered),
 				 osim_stored(version->name, version->cid->bytes, CID_BYTES));
 }
 
@@ -757,6 +749,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .end_upload = end_upload,
 					  .cancel_upload = cancel_upload,
 					  .check_hold = check_hold,
+					  .verify_hold = check_hold,
 					  .pin = pin,
 					  .is_safe = is_safe,
 					  .sync_log = sync_log,

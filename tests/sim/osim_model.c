@@ -291,3 +291,35 @@ void osim_check_invariants(const struct overlay *overlay)
 				    disk->files[extent.segment][REDO_DATA].bytes.len);
 	}
 }
+
+/* ---- what the model had at each snapshot ---- */
+
+#define SNAPSHOTS_KEPT 1024
+
+static struct {
+	uint64_t seq, digest;
+} snapshots[SNAPSHOTS_KEPT];
+static size_t n_snapshots;
+
+void osim_note_snapshot(const struct change *change)
+{
+	for (size_t i = 0; i < n_snapshots && i < SNAPSHOTS_KEPT; i++)
+		if (snapshots[i].seq == change->frozen)
+			return;
+	snapshots[n_snapshots % SNAPSHOTS_KEPT].seq = change->frozen;
+	snapshots[n_snapshots++ % SNAPSHOTS_KEPT].digest = osim_expected(change->name);
+}
+
+uint64_t osim_expected_at(uint64_t seq)
+{
+	size_t i = n_snapshots;
+
+	while (snapshots[--i % SNAPSHOTS_KEPT].seq != seq)
+		assert_true(i > 0);
+	return snapshots[i % SNAPSHOTS_KEPT].digest;
+}
+
+void osim_forget_snapshots(void)
+{
+	n_snapshots = 0;
+}

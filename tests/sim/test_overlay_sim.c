@@ -79,6 +79,7 @@ static void stop_process(void)
 	overlay_deinit(here);
 	osim_lose_holds();
 	osim_forget_early();
+	osim_forget_snapshots();
 	osim.is_dead = osim.loses_power = false;
 }
 
