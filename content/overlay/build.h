@@ -170,6 +170,7 @@ struct known_block {
 	/* Index for lookups by name; NULL until build_true_name needs it. */
 	struct unixfs_index *index;
 	bool is_unsent; /* build_send has to upload the block if the version uses it */
+	bool is_saved;  /* job_collect_blocks has taken the block */
 	/* Adding stamps to a folder creates a new block. This is the link to that new block. It has
 	 * no CID if the folder has not been stamped. */
 	struct link replacement;
@@ -211,6 +212,10 @@ int build_get(struct build *build, const struct cid *cid, struct buf *bytes, str
  * keeps the bytes of folders and their shards (the parts of a large folder). Of other blocks it
  * keeps only the summary, unless build.is_one_file is set. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
+
+/* Caches the dag-pb block with these @bytes as if build_load had read it. Ignores an invalid one.
+ */
+int build_add_known(struct build *build, const struct buf *bytes);
 
 /* Begins a pass over trees, which has a limit of repeated work of its own. */
 void build_begin_pass(struct build *build);

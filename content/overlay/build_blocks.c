@@ -176,6 +176,22 @@ out:
 	return r;
 }
 
+int build_add_known(struct build *build, const struct buf *bytes)
+{
+	struct known_block *known = NULL;
+	struct unixfs block;
+	struct cid cid;
+	int r;
+
+	cid_of_block(CODEC_DAG_PB, bytes->data, bytes->len, &cid);
+	if (unixfs_decode(&cid, bytes->data, bytes->len, &block) < 0 || !is_folder(&block))
+		return 0;
+	r = cache_block(build, &cid, bytes, &block, true, &known);
+	if (r == 0 && known)
+		known->is_unsent |= build->resends;
+	return r;
+}
+
 static int get_folder_block(void *arg, const struct cid *cid, struct unixfs *ret)
 {
 	struct build *build = arg;

@@ -67,6 +67,12 @@ void inode_delete(struct overlay *overlay, const struct inode *inode)
 	redo_delete(&overlay->log, inode_key(ITEM_INODE, inode->number));
 }
 
+void name_drop_saved_blocks(struct overlay *overlay, const struct name_state *state)
+{
+	if (map_next(overlay->log.map, &(struct key){ ITEM_EXTENT, state->version_seq, 0, "" }))
+		redo_drop(&overlay->log, ITEM_EXTENT, state->version_seq, UINT64_MAX);
+}
+
 /* A removal leaves a whiteout only if the folder's base can have the name, now or after a version
  * is flushed. Otherwise the whiteouts of temporary files would fill the overlay. */
 void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,

@@ -154,6 +154,8 @@ static int flush_name(struct overlay *overlay, struct change *change, const stru
 	int r;
 
 	change_read_state(overlay, change, &state);
+	redo_begin(&overlay->log);
+	name_drop_saved_blocks(overlay, &state);
 	state.stored = state.version_seq;
 	state.version_seq = state.version_blocks = 0;
 	state.version.len = state.source.len = 0;
@@ -161,7 +163,6 @@ static int flush_name(struct overlay *overlay, struct change *change, const stru
 	state.safe_s = state.version_s;
 	state.has_drafts = has_drafts(overlay, change);
 	cid_copy(&state.origin, &state.base);
-	redo_begin(&overlay->log);
 	if (!change_is_dirty(change) && (!top || drop_entry(overlay, top, state.stored, NULL))) {
 		name_delete(overlay, change->name);
 	} else {

@@ -53,6 +53,7 @@
  *   invariants.c        the invariants of the overlay
  * Storing a version
  *   flush.c             dropping the items that a safe version includes
+ *   saved_blocks.c      the folder blocks of a pending version in the log
  *   version_stamps.c    the vector and the stamp of a version
  *   version.c           the steps of an attempt
  */
@@ -93,6 +94,10 @@ void inode_delete(struct overlay *overlay, const struct inode *inode);
  * a whiteout. */
 void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,
 	       bool in_base);
+
+/* Adds a record to the open batch that deletes the blocks of the pending version of @state
+ * (saved_blocks.c), if there are any. */
+void name_drop_saved_blocks(struct overlay *overlay, const struct name_state *state);
 
 /* ---- version_vectors.c ---- */
 

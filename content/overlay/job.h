@@ -1,6 +1,6 @@
 /*
  * The state of one version of a top-level name while it is being built. Private to version.c, which
- * owns the job, and version_stamps.c, which has the functions below. Only the thread that runs
+ * owns the job, and the files that have the functions below. Only the thread that runs
  * version_attempt uses a job. That thread holds the lock of the overlay unless a function says
  * otherwise.
  */
@@ -41,8 +41,7 @@ struct job {
 	 * edited. */
 	struct version_vector before;
 	struct version_vector vector; /* the version vector of the new version */
-	/* With @follows_unsafe, the version vector of the last safe version. */
-	struct version_vector origin;
+	struct buf saved; /* the folder blocks of the new version, encoded for the log */
 	/* The user has created the name again after a folder with this name was removed. The last
 	 * version of the removed folder serves as the previous version. */
 	bool follows_removed;
@@ -59,6 +58,20 @@ static inline struct built *job_root(const struct job *job)
 {
 	return (struct built *)(void *)job->build.results.data;
 }
+
+/* ---- saved_blocks.c ---- */
+
+/* Fills @job->saved after stamping. Call it without the lock. Returns 0 or -errno. */
+int job_collect_blocks(struct job *job);
+
+/* Writes @job->saved to the log, as far as there is room: a full disk must not stop a version. */
+void job_save_blocks(struct job *job);
+
+/* Gives the build the blocks that the log has of the previous version. Call it without the lock.
+ * Returns 0 or -ENOMEM. */
+int job_load_blocks(struct job *job);
+
+/* ---- version_stamps.c ---- */
 
 /* After `mv old new` directly in files/, moves the version vectors of "old" to "new". @change may
  * be either name. Call it before taking the snapshot. Returns 0 or -errno. */

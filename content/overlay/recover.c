@@ -265,6 +265,20 @@ static int add_contents(const struct map *map, enum item_kind kind, struct buf *
 	return r;
 }
 
+/* Appends the IDs under which pending versions have their blocks (saved_blocks.c). */
+static int add_versions(const struct map *map, struct buf *ret)
+{
+	struct name_state state;
+	int r = 0;
+
+	map_each_of_kind (item, map, ITEM_NAME) {
+		name_state_of(item, &state);
+		if (r == 0)
+			r = buf_append(ret, &state.version_seq, sizeof(state.version_seq));
+	}
+	return r;
+}
+
 /* Deletes the items that only open files needed. Failures are ignored, because the next start
  * repeats the deletion. */
 static void delete_unused(struct overlay *overlay)
@@ -283,7 +297,7 @@ static void delete_unused(struct overlay *overlay)
 		redo_commit(&overlay->log, NULL, 0);
 	}
 	if (add_contents(map, ITEM_INODE, &contents) == 0 &&
-	    add_contents(map, ITEM_DRAFT, &contents) == 0) {
+	    add_contents(map, ITEM_DRAFT, &contents) == 0 && add_versions(map, &contents) == 0) {
 		struct key after = { ITEM_EXTENT, 0, UINT64_MAX, "" };
 
 		sort_numbers(&contents);

@@ -271,6 +271,8 @@ static int note_version(struct job *job)
 
 	change_read_state(job->overlay, change, &state);
 	state.pinned = !needs_pin(job, &state);
+	redo_begin(&job->overlay->log);
+	name_drop_saved_blocks(job->overlay, &state);
 	state.version_seq = job->snapshot.seq;
 	cid_copy(&state.version, &job->root);
 	state.version_blocks = job->blocks;
@@ -278,7 +280,6 @@ static int note_version(struct job *job)
 	state.was_earlier =
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
 	cid_copy(&state.source, &job->source);
-	redo_begin(&job->overlay->log);
 	if (!version_vector_is_empty(&job->vector)) {
 		name_put_vector(job->overlay, change->name, VECTOR_OF_VERSION, &job->vector);
 	} else if (!cid_defined(&job->root)) {
@@ -289,6 +290,7 @@ static int note_version(struct job *job)
 	r = change_end_batch(job->overlay, change, &state);
 	if (r < 0)
 		return r;
+	job_save_blocks(job);
 	if (!state.pinned)
 		charge(job, &state.base);
 	change->superseded += change_is_pinned(change);
@@ -370,7 +372,7 @@ static int build_version(struct overlay *overlay, struct change *change,
 	release_holds(&job.build.early_holds, job.build.early_holds.len, io);
 	build_deinit(&job.build);
 	version_vector_deinit(&job.before);
-	version_vector_deinit(&job.origin);
+	buf_deinit(&job.saved);
 	version_vector_deinit(&job.vector);
 	return r;
 }

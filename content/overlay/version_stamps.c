@@ -94,8 +94,6 @@ int job_read_vector(struct job *job)
 	r = name_read_vector(job->overlay, name,
 			     job->follows_unsafe ? VECTOR_OF_VERSION : VECTOR_OF_ORIGIN,
 			     &job->before);
-	if (r == 0 && job->follows_unsafe)
-		r = name_read_vector(job->overlay, name, VECTOR_OF_ORIGIN, &job->origin);
 	if (r == 0 && version_vector_is_empty(&job->before) && !cid_defined(&job->state.base)) {
 		r = io->removed_vector(io->arg, name, &job->before);
 		job->follows_removed = !version_vector_is_empty(&job->before);
@@ -186,35 +184,6 @@ static void take_stamped_folders(struct job *job, struct link root)
 	results[0].link = root;
 }
 
-/*
- * Tries to make the lost blocks of the previous version again, because other peers may have based
- * their versions on them. Stamping is deterministic, so that succeeds if the previous version is
- * one edit of the last safe one, and the content has not changed since. Returns whether the build
- * has these blocks now. Otherwise the build must be discarded.
- */
-static bool remake_previous(struct job *job)
-{
-	const struct version_io *io = job->build.io;
-	const struct stamping stamping = { .build = &job->build,
-					   .stamp = version_vector_stamp(&job->before),
-					   .host = io->host };
-	const struct edit edit = { .base = &job->origin,
-				   .root = job_root(job)->link,
-				   .name = job->before.name,
-				   .is_forced = true };
-	struct version_vector vector = { .n_seen = 0 };
-	const struct err reason = *io->error;
-	struct link root;
-	const bool is_same = version_vector_is_stamped(&job->before) &&
-			     !version_vector_has(&job->origin, stamping.stamp) &&
-			     stamp_edit(&stamping, &edit, &root, &vector) == 0 &&
-			     link_equal(&root, job->before.cid.bytes, job->before.cid.len);
-
-	*io->error = is_same ? (struct err){ 0 } : reason;
-	version_vector_deinit(&vector);
-	return is_same;
-}
-
 int job_stamp(struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -232,10 +201,10 @@ int job_stamp(struct job *job)
 		r = can_be_stamped(job);
 	if (r <= 0)
 		return r;
-	r = choose_stamp(job, &stamping.stamp);
+	r = job->follows_unsafe ? job_load_blocks(job) : 0;
 	if (r == 0)
-		r = stamp_edit(&stamping, &edit, &root, &job->vector);
-	if (job->follows_unsafe && !edit.is_anew && block_is_missing(r) && remake_previous(job))
+		r = choose_stamp(job, &stamping.stamp);
+	if (r == 0)
 		r = stamp_edit(&stamping, &edit, &root, &job->vector);
 	job->has_lost_before = job->follows_unsafe && block_is_missing(r);
 	if (r < 0)
@@ -245,7 +214,8 @@ int job_stamp(struct job *job)
 	else
 		io->give_back_stamp(io->arg, &job->before, stamping.stamp);
 	take_stamped_folders(job, root);
-	return 1;
+	r = r == 0 || job->follows_unsafe ? job_collect_blocks(job) : 0;
+	return r < 0 ? r : 1;
 }
 
 int job_record_stamp(struct job *job)

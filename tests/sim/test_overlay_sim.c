@@ -647,7 +647,8 @@ static void a_version_whose_cid_another_name_takes_is_built_again(void **state)
 	}
 }
 
-/* Kubo has lost the root of the previous version, but still has its hold. */
+/* Kubo has lost the root of the previous version, but still has its hold. The log lacks that block
+ * too, as after a release that has not saved it. */
 static void a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again(void **state)
 {
 	const struct node *folder = begin_with_site();
@@ -657,6 +658,9 @@ static void a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again(
 	attempt_further_version(folder, 1, 0);
 	assert_true(name_state_find(here->log.map, "site", &site) && site.pinned);
 	osim_lose_block(&site.version);
+	redo_begin(&here->log);
+	redo_drop(&here->log, ITEM_EXTENT, site.version_seq, UINT64_MAX);
+	assert_int_equal(0, redo_commit(&here->log, NULL, 0));
 	write_to(folder, "file", 2);
 	ask_for_all();
 	assert_true(osim_attempt(&osim.here));
