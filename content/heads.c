@@ -242,3 +242,14 @@ int heads_list_successors(struct content *content, const struct version_vector *
 	return each_relative(content, version, add_successor,
 			     &(struct successor_search){ version, ret });
 }
+
+static int add_present(void *cids, const struct version_info *info, struct version_vector *vector)
+{
+	return version_is_earlier(info) ? 0 : buf_append(cids, &vector->cid, sizeof(vector->cid));
+}
+
+int heads_list_relatives(struct content *content, const struct version_vector *version,
+			 struct buf *ret)
+{
+	return each_relative(content, version, add_present, ret);
+}

@@ -42,6 +42,10 @@ int heads_find_removed(struct content *content, const char *shown, struct versio
 int heads_list_successors(struct content *content, const struct version_vector *version,
 			  struct buf *ret);
 
+/* Does the same for all present versions that are related to @version. */
+int heads_list_relatives(struct content *content, const struct version_vector *version,
+			 struct buf *ret);
+
 /* If the folder that files/ showed as @shown, with the version @cid, has recently been renamed,
  * replaces @shown by the new name. Returns 0 or -errno. */
 int heads_follow_rename(struct content *content, const struct cid *cid, char shown[NAME_MAX + 1]);

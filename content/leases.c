@@ -388,6 +388,14 @@ void leases_note_version(struct content *content, const char *name, const struct
 	group->own_version = group->pin == node_hash(base) ? node_hash(version) : 0;
 }
 
+void leases_end_below(struct content *content, const char *name)
+{
+	struct lease_group *group = find_group(&content->leases, name);
+
+	if (group)
+		end_group(&content->leases, group);
+}
+
 /* A file that stays in its group keeps its lease. A file whose lease has ended expires once more,
  * because a notice that is in flight has its old name. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
@@ -396,7 +404,6 @@ void leases_note_move(struct content *content, uint64_t folder, const char *name
 	const struct nodes *nodes = &content->overlay.nodes;
 	const struct node *moved = node_named(nodes, to_folder, to_name);
 	const struct node *top = node_top(nodes, node_find(nodes, folder));
-	struct lease_group *group;
 	bool keeps_top;
 
 	if (!moved)
@@ -408,9 +415,7 @@ void leases_note_move(struct content *content, uint64_t folder, const char *name
 	}
 	if (!S_ISDIR(moved->attr.mode) || keeps_top)
 		return;
-	group = find_group(&content->leases, top ? top->name : name);
-	if (group)
-		end_group(&content->leases, group);
+	leases_end_below(content, top ? top->name : name);
 }
 
 /* Two notices are queued, because the first can overtake the answer that granted the lease. */

@@ -114,6 +114,9 @@ void leases_note_version(struct content *content, const char *name, const struct
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 
+/* Ends all leases below the top-level @name. */
+void leases_end_below(struct content *content, const char *name);
+
 /* Queues the expiry of @name in @folder. Call it when a client has removed, moved or replaced a
  * name that has a lease, because the kernel does not see that change. */
 void leases_note_bypass(struct content *content, uint64_t folder, const char *name);

@@ -408,6 +408,43 @@ static int has_safe_successor(void *arg, const struct version_vector *vector)
 	return safe > 0 ? safe : 0;
 }
 
+/* ---- a base that is gone ---- */
+
+static void show_name(const char *pin_name, char ret[NAME_MAX + 1])
+{
+	char folder[NAME_FOLDER_MAX + 1];
+
+	name_shown(folder, name_folder(pin_name, strlen(pin_name), folder), ret);
+}
+
+static int list_heads(void *arg, const struct version_vector *vector, struct buf *ret)
+{
+	struct content *content = ((struct publisher *)arg)->content;
+	char name[NAME_MAX + 1];
+	struct named_pin shown;
+	const int r = heads_list_relatives(content, vector, ret);
+
+	show_name(vector->name, name);
+	if (r < 0 || name_find(content, NULL, name, &shown) < 0)
+		return r;
+	return buf_append(ret, &shown.cid, sizeof(shown.cid));
+}
+
+static void expire_name(void *arg, uint64_t folder, const char *name)
+{
+	struct content *content = ((struct publisher *)arg)->content;
+
+	if (folder == OVERLAY_ROOT)
+		leases_end_below(content, name);
+	else if (content->leases.runs)
+		leases_note_bypass(content, folder, name);
+}
+
+static void follow_rename(void *arg, const char *pin_name)
+{
+	show_name(pin_name, ((struct publisher *)arg)->new_name);
+}
+
 /* ---- the lock and the log ---- */
 
 static void unlock(void *arg)
@@ -467,6 +504,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .unlock = unlock,
 				    .lock = lock,
 				    .get_block = get_block,
+				    .ask_for_block = ask_for_block,
 				    .put_block = put_block,
 				    .take_leaf = take_leaf,
 				    .end_upload = end_upload,
@@ -482,6 +520,9 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .sync_log = sync_log,
 				    .release_hold = release_hold,
 				    .name_use = use_of_name,
+				    .list_heads = list_heads,
+				    .expire_name = expire_name,
+				    .follow_rename = follow_rename,
 				    .is_own_pin = is_own_pin,
 				    .is_made_pin = is_made_pin,
 				    .wants_stamps = wants_stamps,
@@ -523,6 +564,10 @@ static void attempt(struct publisher *publisher, struct change *change)
 	}
 	if (publisher->cached > 0 && !content->stopping)
 		content_wake(content); /* Start the timer that evicts the cached blocks. */
+	/* If this is not possible, the next version gives the folder its old name again. */
+	if (*publisher->new_name && !change_find(&content->overlay, publisher->new_name))
+		overlay_relabel(&content->overlay, change->name, publisher->new_name);
+	*publisher->new_name = '\0';
 	tasks_resume(content, &content->version_waiters);
 	changes_sweep(&content->overlay);
 	if (!content->overlay.log.map || content->overlay.log.n_segments > 1)

@@ -47,7 +47,8 @@ struct publisher {
 	/* A hold or the previous attempt has failed in a way that suggests lost blocks. So Kubo has
 	 * to look for each block before the block is sent. */
 	bool probes;
-	bool has_waited; /* The attempt has waited for a block in vain. */
+	char new_name[NAME_MAX + 1]; /* the name that @change gets after the attempt, or "" */
+	bool has_waited;             /* The attempt has waited for a block in vain. */
 };
 
 /* Creates the publisher's two Kubo clients. A client that an earlier call has created is kept.

@@ -36,6 +36,8 @@ static const char *const flaws[] = {
 	[DRAFT_SOUND] = "is unfinished, because a write failed or pinfs ended before it was closed",
 	[DRAFT_CUT] = "has been cut short, because a write to it failed",
 	[DRAFT_DAMAGED] = "may lack changes, because the log of this peer was damaged",
+	[DRAFT_BASELESS] =
+	    "was changed in part, and cannot be stored until a machine with its old bytes returns",
 };
 
 int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e)

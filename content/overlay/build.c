@@ -194,7 +194,7 @@ static bool find_inode(const struct build *build, const struct visit *visit, str
 	 * database would destroy it. But damage must not remove a good file. */
 	if (inode_find(build->map, ITEM_DRAFT, inode->number, inode))
 		return true;
-	ret->keeps_base = inode->draft.flaw == DRAFT_DAMAGED;
+	ret->keeps_base = inode->draft.flaw == DRAFT_DAMAGED || inode->draft.flaw == DRAFT_BASELESS;
 	return false;
 }
 
@@ -226,6 +226,7 @@ static int build_visited_folder(struct build *build, const struct visit *visits,
 	bool has_new_attr, differs = false;
 	int r;
 
+	build->current = *ret;
 	if (!inode_find(build->map, ITEM_INODE, ret->number, &inode))
 		return -EIO;
 	r = link_base(build, &inode.base, inode.parent != OVERLAY_ROOT, &base);
@@ -262,6 +263,7 @@ static int build_leaves(struct build *build, const struct visit *visits, size_t 
 			built.size = inode.attr.size;
 			built.is_folder = S_ISDIR(inode.attr.mode) && !inode.attr.provisional;
 		}
+		build->current = built;
 		if (built.number && !built.is_folder)
 			r = build_leaf(build, &inode, &built.link);
 		built.untouched = built.link;
@@ -296,6 +298,8 @@ int build_name(struct build *build, const char *name)
 		if (results[i].is_folder)
 			r = build_visited_folder(build, visits, &visits[i], &results[i]);
 	buf_deinit(&list);
+	if (r == 0)
+		build->current = (struct built){ .number = 0 };
 	if (r < 0 || n == 0 || !is_its_base(build, results))
 		return r;
 	for (size_t i = 0; i < n; i++)

@@ -106,6 +106,10 @@ struct build {
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */
+	/* The inode that is being built, or zeros, and the block that the last read has missed.
+	 * After a failure, they say what is lacking. */
+	struct built current;
+	struct cid missing;
 	struct cid_set counted; /* the blocks that build_count_work has seen in this pass */
 	int64_t excess_work;    /* the bytes of work that those blocks do not pay for */
 	/* For holes in files: zeros[h] is a full tree of height h whose file bytes are all zero.

@@ -150,6 +150,9 @@ int build_get(struct build *build, const struct cid *cid, struct buf *bytes, str
 		r = buf_append(bytes, known->bytes, known->n);
 	else
 		r = build->io->get_block(build->io->arg, cid, bytes);
+	build->missing.len = 0;
+	if (block_is_missing(r))
+		cid_copy(&build->missing, cid);
 	return r < 0 ? r : unixfs_decode(cid, bytes->data, bytes->len, ret);
 }
 
@@ -237,6 +240,7 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
 static int upload_block(struct build *build, const struct cid *cid, const void *data, size_t n)
 {
 	build->uploaded += n;
+	build->missing.len = 0;
 	return build->io->put_block(build->io->arg, cid, data, n);
 }
 

@@ -112,8 +112,7 @@ int draft_prepare_end(struct overlay *overlay, const struct inode *inode)
 	return r < 0 ? r : change_note_move(overlay, change, partial);
 }
 
-/* Adds the removal of the draft's NAME.partial-ID to the open batch. */
-static void remove_partial(struct overlay *overlay, struct inode *inode)
+void draft_remove_partial(struct overlay *overlay, struct inode *inode)
 {
 	char name[NAME_MAX + 1];
 
@@ -132,7 +131,7 @@ void draft_end(struct overlay *overlay, struct inode *inode)
 		redo_drop(&overlay->log, ITEM_EXTENT, previous.content, UINT64_MAX);
 	redo_delete(&overlay->log, inode_key(ITEM_DRAFT, inode->number));
 	if (inode->draft.partial)
-		remove_partial(overlay, inode);
+		draft_remove_partial(overlay, inode);
 	inode->draft = (struct draft){ .since_ns = 0 };
 	inode->changed = redo_next(&overlay->log);
 }
@@ -201,7 +200,8 @@ static int expose(struct overlay *overlay, struct inode *inode)
 
 static bool can_be_exposed(const struct inode *inode)
 {
-	return inode->draft.since_ns && !inode->draft.partial && inode->attr.size > 0;
+	return inode->draft.since_ns && !inode->draft.partial && inode->attr.size > 0 &&
+	       inode->draft.flaw != DRAFT_BASELESS;
 }
 
 int draft_expose_if_due(struct overlay *overlay, struct inode *inode)
@@ -220,7 +220,7 @@ int draft_withdraw(struct overlay *overlay, struct inode *inode, struct change *
 	if (r < 0)
 		return r;
 	redo_begin(&overlay->log);
-	remove_partial(overlay, inode);
+	draft_remove_partial(overlay, inode);
 	redo_put_inode(&overlay->log, ITEM_INODE, inode);
 	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)

@@ -284,11 +284,12 @@ static int copy_inode(struct overlay *overlay, struct node *source, uint64_t fol
 		from = change_of(overlay, &inode);
 	else
 		inode_of_base(source, &place, &inode);
+	/* The ID is that of an earlier batch than the entry, which tells a copy from a copy-up. */
+	content = redo_next(&overlay->log);
 	r = change_borrow(overlay, slot.change, from);
 	if (r < 0)
 		return r;
 
-	content = redo_next(&overlay->log);
 	r = copy_extents(overlay, inode.content, content);
 	if (r < 0)
 		goto drop_extents;
@@ -307,7 +308,7 @@ static int copy_inode(struct overlay *overlay, struct node *source, uint64_t fol
 	return number ? 0 : overlay_new_node(overlay, &inode, ret);
 
 drop_extents:
-	if (redo_next(&overlay->log) > content) { /* a batch of extents was committed */
+	if (overlay->log.seq > content) { /* a batch of extents was committed */
 		redo_begin(&overlay->log);
 		redo_drop(&overlay->log, ITEM_EXTENT, content, UINT64_MAX);
 		redo_commit(&overlay->log, NULL, 0);

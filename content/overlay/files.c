@@ -87,6 +87,8 @@ static void truncate_to_zero(struct overlay *overlay, struct inode *inode, bool 
 	inode->base = inode->built = (struct base){ .seq = 0 };
 	if (inode->draft.flaw == DRAFT_CUT)
 		inode->draft.flaw = DRAFT_SOUND;
+	if (inode->draft.flaw == DRAFT_BASELESS) /* Versions keep the stored file until its end. */
+		inode->draft.flaw = DRAFT_DAMAGED;
 }
 
 static void resize(struct overlay *overlay, struct inode *inode, uint64_t size, bool as_draft)

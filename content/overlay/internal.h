@@ -55,6 +55,8 @@
  *   flush.c             dropping the items that a safe version includes
  *   saved_blocks.c      the folder blocks of a pending version in the log
  *   version_stamps.c    the vector and the stamp of a version
+ *   carry.c             moving changes onto a version without reading their base
+ *   lost_base.c         the remedies for a base that is gone
  *   version.c           the steps of an attempt
  */
 #pragma once
@@ -245,6 +247,9 @@ void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint6
  * NAME.partial-ID. draft_end removes that name, so this function marks it dirty too.
  */
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
+
+/* Adds the removal of the draft's NAME.partial-ID to the open batch. The caller adds @inode. */
+void draft_remove_partial(struct overlay *overlay, struct inode *inode);
 
 /* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
  * adds @inode to the batch with redo_put_inode. Does nothing if @inode is no draft. */

@@ -23,7 +23,9 @@ enum {
 	INODE_PARTIAL,
 	INODE_BASE, /* four fields each, in the order of struct base */
 	INODE_BUILT = INODE_BASE + 4,
-	INODE_FIELDS = INODE_BUILT + 4,
+	/* Earlier releases accept no further flaw, so this flag refines DRAFT_DAMAGED. */
+	INODE_BASELESS = INODE_BUILT + 4,
+	INODE_FIELDS,
 };
 
 enum {
@@ -96,6 +98,7 @@ int inode_encode(const struct inode *inode, struct buf *out)
 {
 	const struct attr *attr = &inode->attr;
 	const bool flags[] = { attr->untimed, attr->provisional, attr->opaque };
+	const bool is_baseless = inode->draft.flaw == DRAFT_BASELESS;
 	struct pb_writer writer = pb_writer_of(out);
 
 	put_number(&writer, INODE_PARENT, inode->parent);
@@ -110,10 +113,11 @@ int inode_encode(const struct inode *inode, struct buf *out)
 	put_number(&writer, INODE_CHANGED, inode->changed);
 	put_number(&writer, INODE_TOUCHED, inode->touched);
 	put_number(&writer, INODE_DRAFT_SINCE, (uint64_t)inode->draft.since_ns);
-	put_number(&writer, INODE_DRAFT_FLAW, inode->draft.flaw);
+	put_number(&writer, INODE_DRAFT_FLAW, is_baseless ? DRAFT_DAMAGED : inode->draft.flaw);
 	put_number(&writer, INODE_PARTIAL, inode->draft.partial);
 	put_base(&writer, INODE_BASE, &inode->base);
 	put_base(&writer, INODE_BUILT, &inode->built);
+	put_number(&writer, INODE_BASELESS, is_baseless);
 	return pb_end(&writer);
 }
 
@@ -305,6 +309,8 @@ void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct ino
 	ret->touched = fields[INODE_TOUCHED].value;
 	ret->draft.since_ns = (int64_t)fields[INODE_DRAFT_SINCE].value;
 	ret->draft.flaw = (enum draft_flaw)fields[INODE_DRAFT_FLAW].value;
+	if (fields[INODE_BASELESS].value)
+		ret->draft.flaw = DRAFT_BASELESS;
 	ret->draft.partial = (uint32_t)fields[INODE_PARTIAL].value;
 	get_base(&fields[INODE_BASE], &ret->base);
 	get_base(&fields[INODE_BUILT], &ret->built);

@@ -59,9 +59,10 @@ struct attr {
 
 /* The known reason why a draft is incomplete. */
 enum draft_flaw {
-	DRAFT_SOUND,   /* no failure is known */
-	DRAFT_CUT,     /* a write has failed */
-	DRAFT_DAMAGED, /* a part of the log could not be read */
+	DRAFT_SOUND,    /* no failure is known */
+	DRAFT_CUT,      /* a write has failed */
+	DRAFT_DAMAGED,  /* a part of the log could not be read */
+	DRAFT_BASELESS, /* the file was changed in part, and its other bytes are gone */
 };
 
 /* The state of a draft: a file that a program writes from scratch. Until the draft is complete,

@@ -41,6 +41,7 @@ struct job {
 	 * edited. */
 	struct version_vector before;
 	struct version_vector vector; /* the version vector of the new version */
+	struct cid missing;           /* the block for which the build has failed */
 	struct buf saved; /* the folder blocks of the new version, encoded for the log */
 	/* The user has created the name again after a folder with this name was removed. The last
 	 * version of the removed folder serves as the previous version. */
@@ -99,3 +100,9 @@ int job_disown_previous(struct job *job);
  * Schedules a new build, which starts from the last version that the cluster has stored completely.
  * Returns 0 or -errno. */
 int job_abandon_before(struct job *job);
+
+/* ---- lost_base.c ---- */
+
+/* Looks for a remedy after the build has ended with the error @failure. The job must still have its
+ * snapshot. May release the lock. Returns 0 if another build is due at once, or else -errno. */
+int job_outlive_base(struct job *job, int failure);

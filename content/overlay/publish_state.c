@@ -40,6 +40,7 @@ static const struct transition {
 	{ PUBLISH_PREVIOUS_LOST, BUILT | PINNED, HELD | REBUILD, SAME, REBUILD },
 	/* After a rename, the previous version can be one that was pending under the old name. */
 	{ PUBLISH_PREVIOUS_LOST, ANY, UNCHECKED | RESEND, SAME, RESEND },
+	{ PUBLISH_BLOCK_MISSED, ANY, ANY, SAME, RESEND },
 };
 
 _Static_assert(ARRAY_LEN(transitions) == PUBLISH_STATE_ROWS, "the header counts the rows");

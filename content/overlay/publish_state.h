@@ -58,10 +58,13 @@ enum publish_event {
 	PUBLISH_HOLD_LOST,
 	/* A build could not read the blocks of the previous version, which it has to stamp. */
 	PUBLISH_PREVIOUS_LOST,
+	/* A build lacked a block that no reachable member has, and the next one may do without it.
+	 */
+	PUBLISH_BLOCK_MISSED,
 };
 
 /* The number of rows in the table of transitions. */
-#define PUBLISH_STATE_ROWS 14
+#define PUBLISH_STATE_ROWS 15
 
 /* Returns the index of the row that handles @event in @state, or -1 if the table has none. */
 int publish_state_row(enum publish_event event, struct publish_state state);

@@ -201,6 +201,7 @@ static int upload(struct job *job)
 		io->cancel_upload(io->arg);
 		return r;
 	}
+	job->build.missing.len = 0;
 	r = io->end_upload(io->arg, &job->hold);
 	job->has_hold = r == 1;
 	return r < 0 ? r : job_record_stamp(job);
@@ -359,14 +360,19 @@ static int build_version(struct overlay *overlay, struct change *change,
 		io->unlock(io->arg);
 		r = upload(&job);
 		io->lock(io->arg);
-		redo_release_snapshot(&job.snapshot);
 	}
-	if (r == 0)
+	if (r == 0) {
+		redo_release_snapshot(&job.snapshot);
 		r = note(&job);
-	else if (job.has_hold)
+	} else if (job.has_hold) {
 		io->release_hold(io->arg, &job.hold);
-	else if (job.has_lost_before)
+	} else if (job.has_lost_before) {
 		r = job_abandon_before(&job);
+	} else if (job.snapshot.map) {
+		r = job_outlive_base(&job, r);
+	}
+	if (job.snapshot.map)
+		redo_release_snapshot(&job.snapshot);
 	if (r < 0 && change->replayed.map && !may_retry_replayed(overlay, r))
 		change_end_replay(change);
 	release_holds(&job.build.early_holds, job.build.early_holds.len, io);

@@ -99,6 +99,8 @@ struct version_io {
 	/* Replaces the content of @ret by the block @cid, which may be fetched from other IPFS
 	 * nodes. */
 	int (*get_block)(void *arg, const struct cid *cid, struct buf *ret);
+	/* Asks the members for a block that @get_block has missed. */
+	enum block_fate (*ask_for_block)(void *arg, const struct cid *cid);
 	/* Adds a block to the current upload. */
 	unixfs_block_fn put_block;
 
@@ -165,6 +167,18 @@ struct version_io {
 
 	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
+
+	/* Appends a struct cid for each present version that is related to @vector, and then for
+	 * the version that the name of @vector shows. Returns -EAGAIN if they are not known yet. */
+	int (*list_heads)(void *arg, const struct version_vector *vector, struct buf *ret);
+
+	/* Makes the kernel forget @name in the inode @folder, and for a top-level name, all below.
+	 */
+	void (*expire_name)(void *arg, uint64_t folder, const char *name);
+
+	/* Asks for overlay_relabel after the attempt, because the folder's pin now has @pin_name.
+	 */
+	void (*follow_rename)(void *arg, const char *pin_name);
 
 	/* Returns whether this peer has created the pin @cid, even if it was renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);

@@ -118,6 +118,8 @@ struct osim {
 	unsigned writes_left;  /* disk writes until the process crashes; 0: no limit */
 	uint64_t holder_space; /* 0: unknown, so that versions have no budget */
 	bool is_fetching;      /* The versions of the other peer have not arrived yet. */
+	enum block_fate fate;  /* what the members say about a missing block */
+	bool accepts_holes;    /* A version that has its root is usable. */
 	bool has_model;
 	bool wants_stamps;
 	bool moves_names; /* most calls move one of a few files between top-level names */
@@ -162,6 +164,11 @@ void osim_lose_holds(void);
 void osim_collect_garbage(void);
 
 /* ---- osim_peers.c ---- */
+
+/* Callbacks of struct version_io. All present pins count as heads. */
+enum block_fate osim_ask_for_block(void *arg, const struct cid *cid);
+int osim_list_heads(void *arg, const struct version_vector *vector, struct buf *ret);
+void osim_expire_name(void *arg, uint64_t folder, const char *name);
 
 void osim_set_time(struct overlay *overlay);
 void osim_start(struct osim_peer *peer);

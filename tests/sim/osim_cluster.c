@@ -227,6 +227,8 @@ void osim_cluster_clear(void)
 	osim_forget_snapshots();
 	n_pins = 0;
 	n_got = n_put = n_pinned = 0;
+	osim.fate = FATE_OPEN;
+	osim.accepts_holes = false;
 }
 
 unsigned osim_blocks_got(void)
@@ -483,8 +485,10 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	const int r = call_out(arg, true);
 	const struct block *block = find_block(cid->bytes, cid->len);
 
-	if (r < 0 || !block)
-		return r < 0 ? r : -ETIMEDOUT;
+	if (r < 0)
+		return r;
+	if (!block)
+		return osim.fate == FATE_OPEN ? -ETIMEDOUT : -EIO;
 	n_got++;
 	buf_reset(ret);
 	return buf_append(ret, block->bytes.data, block->bytes.len);
@@ -646,7 +650,9 @@ static int is_safe(void *arg, const struct cid *cid)
 		return r < 0 ? r : 1;
 	if (osim.calm || (!osim.holder_is_away && sim_chance(70)))
 		found->is_complete = mark(found->cid, found->cid_len);
-	return found->is_complete;
+	return !found->is_complete && osim.accepts_holes && find_block(cid->bytes, cid->len)
+		   ? VERSION_SAFE_WITH_HOLES
+		   : found->is_complete;
 }
 
 static int sync_log(void *arg)
@@ -744,6 +750,9 @@ bool osim_attempt(struct osim_peer *peer)
 					  .unlock = unlock,
 					  .lock = lock,
 					  .get_block = get_block,
+					  .ask_for_block = osim_ask_for_block,
+					  .list_heads = osim_list_heads,
+					  .expire_name = osim_expire_name,
 					  .put_block = put_block,
 					  .take_leaf = peer == &osim.here ? osim_take_leaf : NULL,
 					  .end_upload = end_upload,
@@ -775,7 +784,7 @@ bool osim_attempt(struct osim_peer *peer)
 	if (attempt.change->status == 0)
 		assert_true(peer->overlay.log.synced >= attempt.noted);
 	/* Only a crash causes this error: the cleaner keeps all bytes of a snapshot. */
-	assert_true(attempt.change->status != -EIO || osim.is_dead);
+	assert_true(attempt.change->status != -EIO || osim.is_dead || osim.fate != FATE_OPEN);
 	osim_set_time(&peer->overlay);
 	changes_sweep(&peer->overlay);
 	return true;

@@ -76,3 +76,26 @@ int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, s
 	buf_deinit(&all);
 	return 0;
 }
+
+enum block_fate osim_ask_for_block(void *arg, const struct cid *cid)
+{
+	return osim.fate;
+}
+
+static void add_head(void *heads, const struct unixfs_entry *pin)
+{
+	struct cid cid;
+
+	assert_int_equal(0, cid_from_bytes(pin->cid, pin->cid_len, &cid, NULL));
+	assert_int_equal(0, buf_append(heads, &cid, sizeof(cid)));
+}
+
+int osim_list_heads(void *arg, const struct version_vector *vector, struct buf *ret)
+{
+	osim_each_pin(add_head, ret);
+	return 0;
+}
+
+void osim_expire_name(void *arg, uint64_t folder, const char *name)
+{
+}
