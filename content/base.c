@@ -283,7 +283,7 @@ static bool has_arrived(void *arg, const struct cid *cid)
 
 	if (status == STATUS_REMOTE)
 		return content->cluster.is_known_safe(content->cluster.arg, cid);
-	return status == STATUS_PINNED;
+	return name_is_usable_here(content, cid);
 }
 
 static void measure(void *arg, const struct cid *cid, struct spending *ret)

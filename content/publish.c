@@ -58,22 +58,11 @@ static int result_of(struct publisher *publisher, const struct blocking_kubo *ku
 	return r;
 }
 
-static bool find_hole(const struct publisher *publisher, const struct cid *cid,
-		      struct hole_facts *ret)
-{
-	const struct content_cluster *cluster = &publisher->content->cluster;
-
-	return cluster->find_hole && cluster->find_hole(cluster->arg, cid, ret);
-}
-
 static enum block_fate ask_for_block(void *arg, const struct cid *cid)
 {
 	struct publisher *publisher = arg;
 	const struct content_cluster *cluster = &publisher->content->cluster;
-	struct hole_facts hole;
 
-	if (find_hole(publisher, cid, &hole) && hole.is_lost)
-		return FATE_LOST;
 	return cluster->ask_for_block ? cluster->ask_for_block(cluster->arg, cid) : FATE_OPEN;
 }
 
@@ -82,12 +71,14 @@ static enum block_fate ask_for_block(void *arg, const struct cid *cid)
  * the nodes outside the cluster their time. */
 static int fetch_block(struct publisher *publisher, const struct cid *cid, struct buf *ret)
 {
+	const struct content_cluster *cluster = &publisher->content->cluster;
 	struct blocking_kubo *kubo = &publisher->kubo;
 	const int64_t timeout_ms = kubo->block_timeout_ms;
 	struct hole_facts hole;
 	int r;
 
-	if (find_hole(publisher, cid, &hole) && hole.is_accepted) {
+	if (cluster->find_hole && cluster->find_hole(cluster->arg, cid, &hole) &&
+	    hole.is_accepted) {
 		r = blocking_kubo_get_local(kubo, cid, ret);
 		if (r != -ENOENT)
 			return r;

@@ -99,6 +99,8 @@ struct change {
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
+	/* Since when builds lack a block that no reachable member has; 0 if they do not. */
+	int64_t missed_ms;
 	/* Before this time, overlay_rebase does not move the name to a version of another peer. */
 	int64_t follow_ms;
 	/* Until this time, files that are open for writing can delay such a version. It is 0 unless

@@ -1,8 +1,9 @@
 /*
- * Lets changes outlive their base. After a build has failed for a block that no reachable member
- * has, the first of these remedies that applies is taken, and the version is built again:
+ * Lets changes outlive their base. After a build has failed for a block that has not arrived, the
+ * first of these remedies that applies is taken, and the version is built again:
  *
- *   1. The changes move onto a safe version that covers their base (carry.h).
+ *   1. The changes move onto a safe version that covers their base (carry.h). That loses nothing,
+ * so it needs no answer of the members, which earlier releases cannot give.
  *   2. If the block belongs to a file, that becomes an unfinished draft. If it belongs to a
  *      subfolder, the changes in it become a conflict copy. The block must be lost, or a holder of
  *      the base must have answered.
@@ -19,6 +20,10 @@
 
 #define LOG_AREA "files"
 #include "util/log.h"
+
+/* The remedies 2 and 3 cost something, and wait for this time. A peer that has just connected
+ * learns of newer versions meanwhile, and a node outside the cluster can send the block. */
+#define PATIENCE_MS 30000
 
 static int ask_is_safe(const struct version_io *io, const struct cid *cid)
 {
@@ -47,11 +52,12 @@ static int commit_target(struct job *job, const struct carry_order *order)
 
 	change_read_state(overlay, job->change, &state);
 	state.abandoned = 0;
-	/* The next version has all that this peer's unsafe version has, and replaces it. */
+	/* The next version has all that this peer's unsafe version has, and replaces it. Any other
+	 * stamped base stays a head, unless the next version covers it. */
 	if (order->covers_base && !cid_equal(&state.base, &state.origin) &&
 	    !cid_equal(&state.base, target) && use_of(job, &state.base) == NAME_SHOWS)
 		state.abandoned = redo_next(&overlay->log);
-	else if (cid_defined(target) || use_of(job, &state.base) == NAME_LACKS)
+	else if (cid_defined(target) || version_vector_is_stamped(&job->before))
 		cid_copy(&state.base, target);
 	cid_copy(&state.origin, target);
 	name_put_vector(overlay, job->change->name, VECTOR_OF_ORIGIN, order->target);
@@ -226,9 +232,8 @@ static int take_remedy(struct job *job, const struct inode *root, const struct v
 	const struct built *failed = &job->build.current;
 	int r = is_version ? move_onto_head(job, base, true) : 0;
 
-	/* The other remedies cost something, so they need a second failure. That attempt has also
-	 * waited for nodes outside the cluster. */
-	if (r != 0 || job->change->status == 0)
+	if (r != 0 || fate == FATE_OPEN ||
+	    job->overlay->now_ms < job->change->missed_ms + PATIENCE_MS)
 		return r;
 	if (failed->number && (failed->number != root->number || !failed->is_folder)) {
 		if (fate == FATE_LOST || (use_of(job, &base->cid) != NAME_LACKS &&
@@ -261,9 +266,11 @@ int job_outlive_base(struct job *job, int failure)
 	fate = io->ask_for_block(io->arg, &job->missing);
 	io->lock(io->arg);
 	if (fate == FATE_OPEN)
-		return failure;
+		change->missed_ms = 0;
+	else if (!change->missed_ms)
+		change->missed_ms = job->overlay->now_ms;
 	/* The block may be one of the pending version, which the log can make again. */
-	if (job->build.trusted) {
+	if (job->build.trusted && fate != FATE_OPEN) {
 		publish_state_move(PUBLISH_BLOCK_MISSED, &change->publish);
 		return 0;
 	}

@@ -15,6 +15,7 @@
  *   safe             A version is safe when a peer to which its pin is allocated stores the whole
  *                    version. That peer can be the local one. A version whose pin was removed
  *                    also counts as safe, because nothing is left to store.
+ *                    A usable copy with holes is enough if the log has none of these holes.
  *   flush            to drop changes from the overlay because a safe version includes them
  *   pending          A version is pending from its build until it is flushed.
  *   draft            a file that a program has created or emptied, and writes from scratch. Until
@@ -143,9 +144,9 @@ struct overlay_base {
 	 * makes the change. @is_first says that this is the first change since the last version. */
 	void (*changed)(void *arg, struct change *change, bool is_first);
 
-	/* Returns whether unstored changes may be moved onto the pin @cid: this peer has its whole
-	 * copy, or needs none and knows that a holder has one. Any other version may never become
-	 * complete. */
+	/* Returns whether unstored changes may be moved onto the pin @cid: this peer has a whole or
+	 * usable copy, or needs none and knows that a holder has one. Any other version may never
+	 * become complete. */
 	bool (*has_arrived)(void *arg, const struct cid *cid);
 
 	/* Sets @ret->previous_size to the size of the pin @cid, and @ret->space to the space of its

@@ -234,6 +234,10 @@ static int rebase(struct overlay *overlay, struct change *change, struct name_st
 out:
 	if (r == 0)
 		change->spares_until_ms = 0;
+	/* The snapshot has the old bases. Its time no longer matters, since there is no conflict.
+	 */
+	if (r == 0 && change->replayed.map)
+		change_end_replay(change);
 	buf_deinit(&comparison.steps);
 	return r;
 }
@@ -374,8 +378,8 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 	int r;
 
 	if (!change || overlay->is_paused || change->busy || change_has_version(change) ||
-	    change_needs_rebuild(change) || change->replayed.map ||
-	    overlay->now_ms < change->follow_ms || !name_state_find(overlay->log.map, name, &state))
+	    change_needs_rebuild(change) || overlay->now_ms < change->follow_ms ||
+	    !name_state_find(overlay->log.map, name, &state))
 		return 0;
 	r = overlay->base->find(overlay->arg, &shown, NULL, name);
 	if (r == -ENOENT || (r == 0 && shown.kind != PLACE_BASE))

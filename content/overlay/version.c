@@ -319,6 +319,7 @@ static int note(struct job *job)
 		return r;
 	buf_reset(early);
 	change->held_versions += job->has_hold;
+	change->missed_ms = 0;
 	change_end_replay(change);
 	publish_state_move(PUBLISH_NOTING, &change->publish);
 	/* The inodes get the CIDs of the new version, even if it equals the previous one. */

@@ -192,7 +192,6 @@ int job_stamp(struct job *job)
 			     .root = job_root(job)->link,
 			     .name = job->pin_name,
 			     .is_anew = is_anew(job),
-			     .needs_base = job->follows_unsafe,
 			     .is_forced = job->follows_removed || job->state.abandoned };
 	struct link root;
 	int r = job->build.stamps && needs_stamps(job, &edit);
@@ -202,6 +201,11 @@ int job_stamp(struct job *job)
 	if (r <= 0)
 		return r;
 	r = job->follows_unsafe ? job_load_blocks(job) : 0;
+	/* With the blocks from the log, a folder that is missing is none of the previous version.
+	 */
+	edit.needs_base =
+	    job->follows_unsafe &&
+	    !build_find(&job->build, &(struct link){ job->before.cid.bytes, job->before.cid.len });
 	if (r == 0)
 		r = choose_stamp(job, &stamping.stamp);
 	if (r == 0)

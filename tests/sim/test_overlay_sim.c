@@ -670,6 +670,25 @@ static void a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again(
 	end();
 }
 
+/* The next version would reuse the lost block, which the log can make again. */
+static void a_build_that_misses_a_block_of_the_pending_version_begins_from_the_base(void **state)
+{
+	const struct node *folder = begin_with_site();
+	struct inode file;
+
+	osim.fate = FATE_LOST;
+	attempt_further_version(folder, 1, 0);
+	assert_true(inode_find(here->log.map, ITEM_INODE,
+			       entry_of(entry_find(here->log.map, folder->number, "file")).child,
+			       &file));
+	osim_lose_block(&file.built.cid);
+	attempt_further_version(folder, 2, 0);
+	osim_settle(&osim.here);
+	assert_null(here->log.map);
+	assert_readable("file");
+	end();
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -731,6 +750,8 @@ int main(void)
 		cmocka_unit_test(a_version_whose_cid_another_name_takes_is_built_again),
 		cmocka_unit_test(
 		    a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again),
+		cmocka_unit_test(
+		    a_build_that_misses_a_block_of_the_pending_version_begins_from_the_base),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(content_that_moves_between_names_is_not_lost),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),

@@ -764,7 +764,7 @@ MERGE_TEST(a_version_whose_blocks_are_lost_is_made_again_with_the_same_cid)
 	free_heads(&next);
 }
 
-MERGE_TEST(a_lost_version_of_a_folder_that_has_changed_since_is_replaced_by_one_with_a_new_actor)
+MERGE_TEST(a_lost_version_of_a_folder_that_has_changed_since_is_covered_by_the_next_one)
 {
 	struct heads lost = { .n = 0 }, next = { .n = 0 };
 
@@ -774,7 +774,7 @@ MERGE_TEST(a_lost_version_of_a_folder_that_has_changed_since_is_replaced_by_one_
 	osim_each_pin(add_head, &next);
 	assert_int_equal(1, next.n);
 	assert_true(version_vector_related(&next.v[0], &lost.v[0]));
-	assert_false(version_vector_covers(&next.v[0], &lost.v[0]));
+	assert_true(version_vector_covers(&next.v[0], &lost.v[0]));
 	osim_collect_garbage();
 	assert_file(top(here, "site"), "new", "here");
 	free_heads(&lost);
