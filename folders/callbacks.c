@@ -10,6 +10,7 @@
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
+#include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
 #include "folders/copies/holder_space.h"
@@ -27,6 +28,7 @@
 
 /* ---- callbacks that block ---- */
 
+_Static_assert(SAFE_WITH_HOLES == VERSION_SAFE_WITH_HOLES, "the result is passed on");
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
 /* Runs the change @rq with blocking_request, and attributes it to @caller in the audit log. */
@@ -78,13 +80,45 @@ static int pin(void *arg, const struct version_pin *version, struct err *e)
 	cid_copy(&change.base, version->base);
 	cid_copy(&change.source, version->source);
 	change.base_is_safe = cid_defined(version->cid) && cid_defined(version->base) &&
-			      safe_check(arg, version->base, &unsafe) == 1;
+			      safe_check(arg, version->base, &unsafe) > 0;
 	return run_change(arg, new_version_of_change(arg, &change), &version->caller, e);
 }
 
 static int is_safe(void *arg, const struct cid *cid, struct err *e)
 {
 	return safe_check(arg, cid, e);
+}
+
+/* Returns whether this peer has members, and reaches none. Their silence then says little, because
+ * this peer may be the one that is offline, even for longer than SEEN_DAYS. */
+static bool is_cut_off(struct cluster *cluster)
+{
+	struct buf list = BUF_INIT(0);
+	const int r = seen_read(cluster->opt.data_folder, &list);
+	const struct peerid *peers = (const void *)list.data;
+	bool has_member = r < 0 && r != -ENOENT, reaches_one = false;
+
+	for (size_t i = 0; i < list.len / sizeof(*peers); i++) {
+		has_member |=
+		    seen_takes_part(cluster, &peers[i]) && !seen_is_removed(cluster, &peers[i]);
+		reaches_one |= seen_is_up(cluster, &peers[i]);
+	}
+	buf_deinit(&list);
+	return has_member && !reaches_one;
+}
+
+/* A peer that has not caught up may lack the version onto which its changes should move. */
+static enum block_fate ask_for_block(void *arg, const struct cid *block)
+{
+	struct folders *folders = arg;
+	const enum block_reach reach = blocking_find_block(folders, block);
+
+	if (reach == BLOCK_MAY_ARRIVE || atomic_load(&folders->is_drained))
+		return FATE_OPEN;
+	if (is_cut_off(folders->cluster))
+		return reach == BLOCK_LOST ? FATE_AWAITED : FATE_OPEN;
+	return reach == BLOCK_LOST && cluster_caught_up(folders->cluster) ? FATE_LOST
+									  : FATE_AWAITED;
 }
 
 static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
@@ -318,6 +352,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .unpin = unpin,
 					 .end_records = end_records,
 					 .is_safe = is_safe,
+					 .ask_for_block = ask_for_block,
 					 .may_change = may_change,
 					 .keep = keep,
 					 .hold = hold,
