@@ -145,10 +145,13 @@ static void a_removed_file_stays_removed_if_its_author_loses_an_uncopied_version
 	share_with_a_laptop();
 	add_member(carol, ON_DEMAND);
 	settle();
+	exchange_blocks(alice, bob);
+	exchange_blocks(alice, carol);
 	block_kubo(alice);
 	expect_within(MINUTE, carol, "trip/hotel.txt", save(bob, "trip/hotel.txt"));
 	remove_file(carol, "trip/hotel.txt");
-	unplug(bob);
+	wait_for(STORE_TIME);
+	block_kubo(bob);
 	save(bob, "trip/notes.txt");
 	wait_for(MINUTE);
 	save(bob, "trip/plan.txt");
