@@ -86,6 +86,42 @@ int block_marks_copy(struct block_marks *to, const struct block_marks *from)
 	return r;
 }
 
+int block_marks_insert(struct block_marks *set, const struct cid *cid)
+{
+	const struct block_key key = block_key_of(cid->bytes, cid->len);
+
+	return block_marks_add(set, &key, 1);
+}
+
+bool block_marks_have(const struct block_marks *marks, const struct cid *cid)
+{
+	const struct block_key key = block_key_of(cid->bytes, cid->len);
+
+	return block_marks_get(marks, &key) != 0;
+}
+
+int block_marks_pack(const struct block_marks *marks, struct buf *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < marks->n_slots; i++)
+		if (marks->slots[i].flags)
+			r = buf_append(out, &marks->slots[i], sizeof(marks->slots[i]));
+	return r;
+}
+
+int block_marks_unpack(struct block_marks *marks, const uint8_t *data, size_t n)
+{
+	struct marked_block block;
+	int r = n % sizeof(block) == 0 ? 0 : -EBADMSG;
+
+	for (size_t at = 0; r == 0 && at < n; at += sizeof(block)) {
+		memcpy(&block, data + at, sizeof(block));
+		r = block.flags ? block_marks_add(marks, &block.key, block.flags) : -EBADMSG;
+	}
+	return r;
+}
+
 void block_marks_deinit(struct block_marks *marks)
 {
 	free(marks->slots);

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/cid.h"
+
 /* The largest number of blocks in a table, which then takes 128 MiB. */
 #define BLOCK_MARKS_MAX ((size_t)6 << 20)
 
@@ -35,6 +37,18 @@ int block_marks_add(struct block_marks *marks, const struct block_key *key, uint
 
 /* Adds all flags of @from to @to. Returns 0 or an error of block_marks_add. */
 int block_marks_copy(struct block_marks *to, const struct block_marks *from);
+
+/* Adds @cid to a table that serves as a set. Returns 0 or an error of block_marks_add. */
+int block_marks_insert(struct block_marks *set, const struct cid *cid);
+
+/* Returns whether @cid has any flag. */
+bool block_marks_have(const struct block_marks *marks, const struct cid *cid);
+
+/* Appends the fingerprint and the flags of each block. Returns 0 or an error of @out. */
+int block_marks_pack(const struct block_marks *marks, struct buf *out);
+
+/* Adds the @n bytes from block_marks_pack. Returns 0, -EBADMSG, or an error of block_marks_add. */
+int block_marks_unpack(struct block_marks *marks, const uint8_t *data, size_t n);
 
 /* Frees the memory, and leaves an empty table. */
 void block_marks_deinit(struct block_marks *marks);

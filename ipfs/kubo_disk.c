@@ -227,6 +227,20 @@ static int move_to_quarantine(const struct path *repository, const struct path *
 	return rename(file->s, path_in(folder.s, strrchr(file->s, '/') + 1).s) < 0 ? -errno : 0;
 }
 
+int64_t kubo_disk_damaged_size(const struct path *repository, const struct cid *cid)
+{
+	const struct path folder = path_in(repository->s, KUBO_DISK_QUARANTINE);
+	struct path file;
+	struct stat st;
+	const int r = find_block_file(repository, cid, &file);
+
+	if (r < 0)
+		return r;
+	if (stat(file.s, &st) < 0 && stat(path_in(folder.s, strrchr(file.s, '/') + 1).s, &st) < 0)
+		return -errno;
+	return st.st_size;
+}
+
 /* The file is read again under a lock, because another thread may have healed the block. */
 static bool discard_file(const struct path *repository, const struct path *file)
 {

@@ -70,6 +70,9 @@ void kubo_disk_reload(const struct path *repository, const struct cid *cid);
 /* Returns the size of the file of the block @cid, or -errno. */
 int64_t kubo_disk_size(const struct path *repository, const struct cid *cid);
 
+/* Does the same for a damaged block, whose file may be in the quarantine. */
+int64_t kubo_disk_damaged_size(const struct path *repository, const struct cid *cid);
+
 /* Compares the file of the block @cid with the @n bytes that it must have. Returns 0 if they are
  * equal, -EIO if not, -ENOENT if there is no such file, or another -errno. */
 int kubo_disk_compare(const struct path *repository, const struct cid *cid, const void *data,

@@ -21,8 +21,8 @@
  * soon if the other copies are unreachable. */
 #define FAILURES_MAX 8
 #define FAILURES_PAUSE_MS 60000
-/* A copy asks for each block, however many are lost. So after giving one up, it asks for many at
- * once, and with only this much patience, until one arrives. */
+/* Any other walk asks for each block, however many are lost. So after giving one up, it asks for
+ * many at once, and with only this much patience, until one arrives. */
 #define SEARCH_PATIENCE_MS 3000
 /* A fetch asks for so many small blocks with one request. If that fails, each gets a request of its
  * own.
@@ -108,6 +108,8 @@ static void give_up(struct step *step, int status, const struct err *e)
 {
 	struct walk_call *call = step->owner;
 	struct err *reason = &call->group.call.error;
+	const bool is_expected = !is_check(call) && (call->opt.expects_holes || is_hole(step));
+	const bool is_damage = is_check(call) || status == -EIO;
 	struct cid cid;
 
 	walk_block_cid(step->block, &cid);
@@ -130,10 +132,10 @@ static void give_up(struct step *step, int status, const struct err *e)
 		end_without_links(step);
 		return;
 	}
-	if ((is_check(call) || status == -EIO) && kubo_walk_note_bad(step, status) < 0)
+	if ((is_damage || is_expected) && kubo_walk_note_bad(step, status) < 0)
 		fail(call, -ENOMEM, NULL);
-	if (call->opt.purpose != KUBO_WALK_CHECK)
-		fail(call, is_check(call) ? -EIO : status, call->result.n_bad > 0 ? reason : e);
+	if (call->opt.purpose != KUBO_WALK_CHECK && (!is_expected || is_root(step)))
+		fail(call, is_check(call) ? -EIO : status, is_damage ? reason : e);
 	end_without_links(step);
 }
 
@@ -301,16 +303,18 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 
 /* ---- requests ---- */
 
-static bool may_fetch(const struct walk_call *call)
+static bool may_fetch(const struct step *step)
 {
-	return call->opt.patience_ms > 0 &&
-	       (call->n_failures < FAILURES_MAX || call->opt.sink ||
+	const struct walk_call *call = step->owner;
+
+	return call->opt.patience_ms > 0 && !is_hole(step) &&
+	       (call->n_failures < FAILURES_MAX || !is_check(call) ||
 		clock_mono_ms() >= call->failed_ms + FAILURES_PAUSE_MS);
 }
 
 static bool is_searching(const struct walk_call *call)
 {
-	return call->opt.sink && call->n_failures > 0;
+	return !is_check(call) && call->n_failures > 0;
 }
 
 /* Returns how long a step may still wait for other nodes. */
@@ -345,7 +349,9 @@ static void take_failure(struct step *step, int status, const struct err *e)
 
 	if (is_late)
 		window_note_timeout(&call->window);
-	if ((is_late && patience_left(step) > 0) || (is_absent && may_fetch(call))) {
+	if (is_remote && is_hole(step)) {
+		give_up(step, -ENOENT, NULL);
+	} else if ((is_late && patience_left(step) > 0) || (is_absent && may_fetch(step))) {
 		queue_step(step, SOURCE_REMOTE);
 	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base ||
 		   (call->opt.sink && (status == -EFBIG || status == -EREMOTEIO))) {
@@ -427,7 +433,7 @@ static void request_remote(struct step *step)
 	int64_t left_ms;
 	struct cid cid;
 
-	if (!may_fetch(call)) {
+	if (!may_fetch(step)) {
 		give_up(step, -ENOENT, NULL);
 		return;
 	}
@@ -435,7 +441,7 @@ static void request_remote(struct step *step)
 	if (step->n_requests++ == 0)
 		step->first_ms = step->last_ms;
 	walk_block_cid(step->block, &cid);
-	if (is_check(call))
+	if (is_check(call) && !call->opt.expects_holes)
 		kubo_damage_add(&cid, KUBO_DAMAGE_MISSING, NULL);
 	left_ms = patience_left(step) > 0 ? patience_left(step) : 1;
 	request_block(step, false, timeout_ms < left_ms ? timeout_ms : left_ms);
@@ -484,7 +490,7 @@ static bool request_batch(struct walk_call *call)
 	if (is_check(call) || timeout_ms > call->opt.patience_ms)
 		return false;
 	list_each_entry (const struct step, step, &call->queued[SOURCE_REMOTE], link) {
-		if (n == BATCH_MAX || step->n_requests > 0 ||
+		if (n == BATCH_MAX || step->n_requests > 0 || is_hole(step) ||
 		    window_block_bytes(step->block->size) > BATCHED_BYTES_MAX ||
 		    bytes >= window_room(&call->window))
 			break;
@@ -527,7 +533,7 @@ static enum source source_after_files(const struct step *step)
 {
 	const struct walk_call *call = step->owner;
 
-	return step->block->is_of_base || is_check(call) || !may_fetch(call) ? SOURCE_LOCAL
+	return step->block->is_of_base || is_check(call) || !may_fetch(step) ? SOURCE_LOCAL
 									     : SOURCE_REMOTE;
 }
 
@@ -580,14 +586,6 @@ static void start_job(struct walk_call *call, struct job *job)
 }
 
 /* ---- the walk ---- */
-
-static bool is_busy(const struct walk_call *call)
-{
-	for (const struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++)
-		if (job->is_running)
-			return true;
-	return !list_empty(&call->requested);
-}
 
 /* Returns whether a copy has ended @block without Kubo, or has failed. */
 static bool is_spared(struct walk_call *call, struct walk_block *block)
@@ -654,6 +652,7 @@ static void free_call(struct walk_call *call)
 			free_step(step);
 	assert(call->n_steps == 0);
 	walk_deinit(&call->walk);
+	block_marks_deinit(&call->holes);
 	kubo_walk_result_deinit(&call->result);
 	kubo_group_end(&call->group);
 	free(call);
@@ -663,7 +662,7 @@ static void finish(struct walk_call *call)
 {
 	struct kubo_walk_result *result = &call->result;
 
-	if (call->status == 0 && result->n_bad + result->n_healed > 0)
+	if (call->status == 0 && result->n_bad + result->n_healed > 0 && call->unchecked.code == 0)
 		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
 	if (call->status == 0 && result->n_bad > 0 && !call->opt.sink)
 		call->status = -EIO;
@@ -741,7 +740,8 @@ int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_
 	}
 	window_init(&call->window);
 	call->active_ms = call->reported_ms = clock_mono_ms();
-	if (walk_init(&call->walk, &opt->tree) < 0) {
+	if (walk_init(&call->walk, &opt->tree) < 0 ||
+	    (opt->holes && block_marks_copy(&call->holes, opt->holes) < 0)) {
 		free_call(call);
 		return -ENOMEM;
 	}
@@ -761,17 +761,4 @@ void kubo_walk_pause(struct kubo_call *any, bool pauses)
 		return;
 	start_work(call);
 	end_later(call);
-}
-
-void kubo_walk_state(const struct kubo_call *any, struct kubo_walk_state *ret)
-{
-	const struct walk_call *call = (const struct walk_call *)any;
-
-	ret->bytes = call->result.bytes;
-	ret->active_ms = is_busy(call) ? clock_mono_ms() : call->active_ms;
-	ret->is_fetching = call->n_remote > 0 || !list_empty(&call->queued[SOURCE_REMOTE]);
-	ret->has_position =
-	    call->status == 0 && call->unchecked.code == 0 &&
-	    call->result.n_bad + call->result.n_healed + call->result.n_oversized == 0 &&
-	    walk_position(&call->walk, &ret->position);
 }

@@ -26,11 +26,12 @@
 #include "util/path.h"
 
 /* The largest number of bad blocks that a result lists. */
-#define KUBO_WALK_LISTED_MAX 1000
+#define KUBO_WALK_LISTED_MAX 100000
 
 enum kubo_walk_purpose {
 	/* Makes sure that Kubo has each block. Leaves are not read. The first block that is missing
-	 * or damaged ends the walk, with -ENOENT, -ETIMEDOUT or -EIO. */
+	 * or damaged ends the walk, with -ENOENT, -ETIMEDOUT or -EIO. But the options can let it
+	 * pass holes, which are then bad, as in a check. */
 	KUBO_WALK_FIND,
 	/* Hashes each block, and bypasses the page cache where it can. A block that is missing or
 	 * damaged, and cannot be fetched, is *bad*. The walk continues, and then ends with -EIO. */
@@ -69,6 +70,11 @@ struct kubo_walk_options {
 	/* A block is given up when no block has arrived from other nodes for this time. With 0,
 	 * nothing is fetched. */
 	int64_t patience_ms;
+	/* These blocks are known to be missing, so they are looked for only in this Kubo, and do
+	 * not end a search. The root is never among them. The pointer may be NULL. */
+	const struct block_marks *holes;
+	/* No missing block but the root ends a search, and none is damage (kubo_damage.h). */
+	bool expects_holes;
 	/* It is called at most twice a second while blocks end, and may be NULL. */
 	kubo_progress progress;
 	struct kubo_walk_sink *sink; /* for KUBO_WALK_COPY, and otherwise NULL */
@@ -76,8 +82,9 @@ struct kubo_walk_options {
 };
 
 struct kubo_bad_block {
-	char *cid;  /* as text */
-	char *path; /* below the root; it can be empty, and can have any bytes */
+	char *cid;    /* as text */
+	char *path;   /* below the root; it can be empty, and can have any bytes */
+	bool is_leaf; /* It is known to have no links. */
 };
 
 /* It owns its memory. A zeroed struct is an empty result. */
@@ -127,6 +134,7 @@ struct kubo_walk_state {
 	uint64_t bytes;    /* see kubo_walk_result.bytes */
 	int64_t active_ms; /* the monotonic time at which it was last busy, which can be now */
 	bool is_fetching;  /* It waits for other nodes. */
+	int64_t waited_ms; /* for how long they have sent nothing */
 	/* A later walk may resume at @position: all blocks before it were intact at once. */
 	bool has_position;
 	struct walk_position position;
@@ -134,6 +142,13 @@ struct kubo_walk_state {
 
 /* Describes a running walk. */
 void kubo_walk_state(const struct kubo_call *call, struct kubo_walk_state *ret);
+
+/* Copies at most @max of the blocks below the root for which a running walk waits to @ret, and
+ * returns their number. */
+size_t kubo_walk_list_awaited(const struct kubo_call *call, struct cid *ret, size_t max);
+
+/* Adds @blocks to the known holes of a running walk, which stops waiting for them. */
+void kubo_walk_give_up(struct kubo_call *call, const struct block_marks *blocks);
 
 /* Returns whether kubo_pin_root has to use pin/add for @cid, which fetches the missing blocks. */
 static inline bool kubo_pin_root_fetches(const struct cid *cid)

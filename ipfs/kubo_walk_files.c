@@ -21,6 +21,8 @@ static void read_file(struct step *step, const struct path *repository)
 	}
 	step->status = kubo_disk_read_or_discard(repository, &cid, &step->data, &step->n);
 	step->was_lost = step->status == -ENOENT && kubo_damage_find(&cid, NULL) < 0;
+	step->was_leaf = step->status < 0 && is_check(step->owner) && block->size > 0 &&
+			 kubo_disk_damaged_size(repository, &cid) == (int64_t)block->size;
 }
 
 void kubo_walk_run_job(uv_work_t *work)

@@ -26,6 +26,7 @@ struct step {
 	unsigned n_requests;       /* for other nodes */
 	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
 	bool was_lost;             /* Kubo's block was damaged or missing during this step. */
+	bool was_leaf;             /* Its damaged file is as large as its whole subtree. */
 	/* The result of a job. @data is NULL if the job has only found the file. */
 	int status;
 	uint8_t *data;
@@ -46,6 +47,7 @@ struct walk_call {
 	struct kubo_walk_options opt;
 	struct path repository;
 	struct walk walk;
+	struct block_marks holes;
 
 	struct list queued[SOURCE_NR], requested; /* struct step */
 	unsigned n_steps, n_local, n_remote;
@@ -71,6 +73,25 @@ static inline bool is_check(const struct walk_call *call)
 {
 	return call->opt.purpose == KUBO_WALK_CHECK ||
 	       call->opt.purpose == KUBO_WALK_CHECK_UNTIL_BAD;
+}
+
+static inline bool is_busy(const struct walk_call *call)
+{
+	for (const struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++)
+		if (job->is_running)
+			return true;
+	return !list_empty(&call->requested);
+}
+
+static inline bool is_root(const struct step *step)
+{
+	return !step->block->parent;
+}
+
+/* Returns whether the block of @step is a known hole. */
+static inline bool is_hole(const struct step *step)
+{
+	return !is_root(step) && block_marks_get(&step->owner->holes, &step->block->key) != 0;
 }
 
 /* Reads the files of the steps of a job. It runs on a thread of libuv's pool. */

@@ -6,8 +6,9 @@
 #include "ipfs/kubo_walk_internal.h"
 #include "util/array.h"
 
-static int list_bad_block(struct kubo_walk_result *result, const struct walk_block *block)
+static int list_bad_block(struct kubo_walk_result *result, const struct step *step)
 {
+	const struct walk_block *block = step->block;
 	struct buf path = BUF_INIT(0);
 	struct cid cid;
 	char *text;
@@ -20,7 +21,8 @@ static int list_bad_block(struct kubo_walk_result *result, const struct walk_blo
 		buf_deinit(&path);
 		return -ENOMEM;
 	}
-	result->listed[result->n_listed++] = (struct kubo_bad_block){ text, (char *)path.data };
+	result->listed[result->n_listed++] =
+	    (struct kubo_bad_block){ text, (char *)path.data, block->is_leaf || step->was_leaf };
 	return 0;
 }
 
@@ -33,7 +35,10 @@ int kubo_walk_note_bad(struct step *step, int status)
 
 	walk_block_cid(step->block, &cid);
 	/* The reader of a damaged block has listed it with its kind, unless the list is full. */
-	if (status != -EIO)
+	if (status != -EIO && (call->opt.expects_holes || is_hole(step)))
+		err_set(reason, -EIO, "no reachable peer has sent the block %.160s",
+			cid_text(&cid).s);
+	else if (status != -EIO)
 		kubo_damage_add(&cid, KUBO_DAMAGE_MISSING, reason);
 	else if (kubo_damage_find(&cid, reason) == 0)
 		err_set(
@@ -41,9 +46,8 @@ int kubo_walk_note_bad(struct step *step, int status)
 		    "Kubo's copy of the block %.160s is damaged; health/problems says what to do",
 		    cid_text(&cid).s);
 	walk_mark(&call->walk, step->block, true);
-	return call->result.n_listed < KUBO_WALK_LISTED_MAX
-		   ? list_bad_block(&call->result, step->block)
-		   : 0;
+	return call->result.n_listed < KUBO_WALK_LISTED_MAX ? list_bad_block(&call->result, step)
+							    : 0;
 }
 
 void kubo_walk_note_unchecked(struct step *step, int status, const char *reason)

@@ -17,6 +17,7 @@
 #define HEAP_MAX ((size_t)1 << 18)
 #define LEAF_MARKS_MAX ((size_t)3 << 18)
 
+/* The store has the values of the exported marks, MARK_BAD and MARK_RECHECK. */
 enum {
 	MARK_IN_TREE = 1 << 0, /* A link in the tree leads to the block. */
 	MARK_IN_BASE = 1 << 1, /* A link in the base leads to the block. */
@@ -188,6 +189,11 @@ void walk_mark(struct walk *walk, struct walk_block *block, bool is_bad)
 int walk_export_marks(const struct walk *walk, struct block_marks *ret)
 {
 	return walk->has_lost_marks ? -EFBIG : block_marks_copy(ret, &walk->new_marks);
+}
+
+bool walk_marks_are_bad(uint8_t marks)
+{
+	return marks & MARK_BAD;
 }
 
 /* Returns whether the base has the block with these @marks, and all below it, intact. */

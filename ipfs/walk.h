@@ -118,6 +118,9 @@ void walk_mark(struct walk *walk, struct walk_block *block, bool is_bad);
  * walk has ended. Returns 0, -ENOMEM, or -EFBIG if there were too many. */
 int walk_export_marks(const struct walk *walk, struct block_marks *ret);
 
+/* Returns whether a block with these exported @marks could not be read. */
+bool walk_marks_are_bad(uint8_t marks);
+
 /* Finds the position before which all blocks have ended. Returns false if the walk has a base, or
  * has ended. */
 bool walk_position(const struct walk *walk, struct walk_position *ret);

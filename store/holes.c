@@ -91,7 +91,7 @@ static int set_row(struct store_txn *txn, enum row_kind kind, const struct cid *
 
 /* ---- holes ---- */
 
-static struct hole_list list_of(const uint8_t *data, size_t n)
+struct hole_list holes_in(const uint8_t *data, size_t n)
 {
 	return (struct hole_list){ data, n > 0 ? data + n : data };
 }
@@ -100,8 +100,8 @@ void holes_list(const struct store_txn *txn, const struct cid *copy, struct hole
 {
 	MDB_val val;
 
-	*ret = get_row(txn, ROW_LIST, copy, &val) == 0 ? list_of(val.mv_data, val.mv_size)
-						       : list_of(NULL, 0);
+	*ret = get_row(txn, ROW_LIST, copy, &val) == 0 ? holes_in(val.mv_data, val.mv_size)
+						       : holes_in(NULL, 0);
 }
 
 bool holes_next(struct hole_list *list, struct hole *ret)
@@ -188,7 +188,7 @@ int holes_set_facts(struct store_txn *txn, const struct cid *block, const struct
 /* Records that one copy more, or one less, has the holes in @list. */
 static int count_holes(struct store_txn *txn, const struct buf *list, bool adds)
 {
-	struct hole_list holes = list_of(list->data, list->len);
+	struct hole_list holes = holes_in(list->data, list->len);
 	struct block_row row;
 	struct hole hole;
 	struct cid block;

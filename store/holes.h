@@ -61,6 +61,9 @@ void hole_cid(const struct hole *hole, struct cid *ret);
 /* Appends @hole to an encoded list for holes_put. Returns 0 or an error of @list. */
 int holes_append(struct buf *list, const struct hole *hole);
 
+/* Returns a cursor before the first hole in the @n bytes of an encoded list. */
+struct hole_list holes_in(const uint8_t *data, size_t n);
+
 /* What is known about a block that is a hole, whichever copies need it. */
 struct hole_facts {
 	bool was_present; /* This peer has had the block. */

@@ -9,142 +9,14 @@
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
-#include "types/cid_block.h"
 #include "util/clock.h"
 #include "util/program.h"
 
 /* Without space, only this many attempts check whether Kubo has all of the content, since the check
  * reads the content. */
 #define LOCAL_ATTEMPTS 3
-#define ORIGINS_MAX 10  /* The number of nodes that Kubo is connected to for one pin. */
 #define WAITING_MS 4000 /* A pin without progress for this time waits for content. */
 #define SIZE_TIMEOUT_MS 2000
-#define EMPTY_BLOCK_MS 15000 /* The empty block is sent again, since a collection deletes it. */
-
-/* ---- connections to origins; cluster/members/links.h connects Kubo to members ---- */
-
-struct origin_dial {
-	struct list link;
-	struct tracker *tracker;
-	struct peerid node;
-	struct kubo_call *call;
-};
-
-static bool is_connecting(const struct tracker *tracker, const struct peerid *node)
-{
-	list_each_entry (const struct origin_dial, dial, &tracker->attempts.connects, link)
-		if (peerid_equal(&dial->node, node))
-			return true;
-	return false;
-}
-
-static void on_connected(void *arg, int status, const struct err *e)
-{
-	struct origin_dial *dial = arg;
-	struct tracker *tracker = dial->tracker;
-
-	tracker->attempts.n_connects--;
-	list_del(&dial->link);
-	free(dial);
-	runtime_unref(tracker);
-}
-
-/* Connects Kubo to the node of the first of @n addresses. Returns whether a call has started. */
-static bool connect_node(struct tracker *tracker, const struct multiaddr *addresses, size_t n)
-{
-	struct peerid peer;
-	struct origin_dial *dial;
-
-	if (n == 0 || !tracker->monitor.known.up || tracker->closing ||
-	    tracker->attempts.n_connects == TRACKER_CONNECTS_MAX ||
-	    multiaddr_peerid(addresses, &peer) < 0 || is_connecting(tracker, &peer))
-		return false;
-	dial = calloc(1, sizeof(*dial));
-	if (!dial)
-		return false;
-	dial->tracker = tracker;
-	dial->node = peer;
-	n = n < KUBO_ADDRESSES_MAX ? n : KUBO_ADDRESSES_MAX;
-	if (kubo_swarm_connect(tracker->opt.kubo, addresses, n, on_connected, dial, &dial->call) <
-	    0) {
-		free(dial);
-		return false;
-	}
-	list_add_tail(&tracker->attempts.connects, &dial->link);
-	tracker->attempts.n_connects++;
-	runtime_ref(tracker);
-	return true;
-}
-
-static void connect_origins(struct tracker *tracker, uint64_t serial)
-{
-	struct store_txn *txn;
-	struct pin_row row;
-	size_t nodes = 0;
-
-	if (store_read(tracker->opt.store, &txn) < 0)
-		return;
-	if (pinset_row(txn, serial, &row) == 0 && pinset_decode(&row, &tracker->pin, NULL) == 0)
-		for (size_t i = 0; i < tracker->pin.n_origins && nodes < ORIGINS_MAX; i++)
-			nodes += connect_node(tracker, &tracker->pin.origins[i],
-					      tracker->pin.n_origins - i);
-	store_read_end(txn);
-}
-
-/* ---- the empty block ---- */
-
-/* Finds the CID of the empty block for a stalled pin whose hash function is not sha2-256. */
-static bool find_other_empty(const struct tracker *tracker, struct cid *ret)
-{
-	struct cid usual;
-
-	cid_of_block(CODEC_RAW, "", 0, &usual);
-	list_each_entry (const struct op, op, &tracker->ops.running, link)
-		if (op_is_stalled_pin(op) && cid_of_empty_block(&op->cid, ret) &&
-		    !cid_equal(ret, &usual))
-			return true;
-	return false;
-}
-
-static void put_empty(struct tracker *tracker, const struct cid *cid, kubo_done done)
-{
-	runtime_ref(tracker);
-	if (kubo_block_put(tracker->opt.kubo, cid, "", 0, done, tracker,
-			   &tracker->attempts.empty_call) < 0)
-		runtime_unref(tracker);
-}
-
-static void on_last_empty(void *arg, int status, const struct err *e)
-{
-	struct tracker *tracker = arg;
-
-	tracker->attempts.empty_call = NULL;
-	runtime_unref(tracker);
-}
-
-static void on_usual_empty(void *arg, int status, const struct err *e)
-{
-	struct tracker *tracker = arg;
-	struct cid other;
-
-	tracker->attempts.empty_call = NULL;
-	if (status == 0 && find_other_empty(tracker, &other))
-		put_empty(tracker, &other, on_last_empty);
-	runtime_unref(tracker);
-}
-
-void attempt_supply_empty_block(struct tracker *tracker)
-{
-	int64_t now = clock_mono_ms();
-	struct cid cid;
-
-	if (!tracker->monitor.known.up || tracker->attempts.empty_call ||
-	    now - tracker->attempts.empty_ms < EMPTY_BLOCK_MS || !ops_have_stalled_pin(tracker))
-		return;
-	cid_of_block(CODEC_RAW, "", 0, &cid);
-	tracker->attempts.empty_ms = now;
-	put_empty(tracker, &cid, on_usual_empty);
-}
 
 /* ---- content that is not found ---- */
 
@@ -317,7 +189,7 @@ static void on_pin_withdrawn(void *arg, int status, const struct err *e)
 	struct op *op = arg;
 
 	op->may_have_pinned = op->owns_pin = status < 0;
-	op->is_unpinned = status == 0;
+	op->is_unpinned = status == 0 && !cid_defined(&op->holes.frame);
 	if (!end_if_cancelled(op, 0, NULL))
 		fail_with_text(op);
 }
@@ -326,11 +198,11 @@ static void on_pin_withdrawn(void *arg, int status, const struct err *e)
  */
 static void fail_incomplete(struct op *op, const struct err *e)
 {
-	copy_check_error(&op->check, e, op->error);
-	op->check.result.has_marks &= !op->owns_pin;
-	if (op->check.result.n_bad > 0)
-		damage_add(op->tracker, &op->cid, op->check.checked, &op->check.result);
-	if (!op->owns_pin ||
+	copy_check_error(op->tracker, &op->check, e, op->error);
+	op->holes.has_findings = op->check.result.n_bad > 0;
+	op->holes.is_surveyed = op->state == OP_VERIFYING && copy_check_is_survey(&op->check) &&
+				(!op->owns_pin || partial_may_frame(op->tracker, op->folder != 0));
+	if (!op->owns_pin || op->holes.is_surveyed ||
 	    keep_forbids_unpin(op->tracker, &op->cid, KEEP_EXCEPT_FOR_WITHDRAWAL) ||
 	    kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_pin_withdrawn, op, &op->call) < 0)
 		fail_with_text(op);
@@ -339,7 +211,6 @@ static void fail_incomplete(struct op *op, const struct err *e)
 /* Ends an attempt whose base has turned out not to be there, so that the next one gets another. */
 static void end_without_base(struct op *op)
 {
-	damage_remove(op->tracker, &op->check.base.cid);
 	op->has_lost_base = cid_defined(&op->check.base.cid);
 	end_attempt(op, STATUS_PIN_QUEUED, NULL);
 }
@@ -378,7 +249,8 @@ static void start_check(struct op *op)
 	op_move(op, OP_VERIFYING);
 	op->check.cid = &op->cid;
 	op->check.is_direct = is_direct(op);
-	op->check.is_new_pin = !op->was_listed;
+	op->check.is_new_pin = op->may_have_pinned;
+	op->check.is_framed = cid_defined(&op->holes.frame) && !op->may_have_pinned;
 	op->check.progress = on_check_progress;
 	op->check.done = on_checked;
 	copy_check_start(op->tracker, &op->check);
@@ -493,7 +365,7 @@ static void on_searched(void *arg, int status, struct kubo_walk_result *result, 
 	if (end_if_cancelled(op, status, e))
 		return;
 	if (result->n_listed > 0)
-		damage_error(result->listed[0].path, result->listed[0].cid, op->error);
+		partial_damage_error(result->listed[0].path, result->listed[0].cid, op->error);
 	fail_with_text(op);
 }
 
@@ -503,7 +375,7 @@ static void on_searched(void *arg, int status, struct kubo_walk_result *result, 
 static void on_added(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
-	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid, NULL);
+	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid);
 	enum kubo_damage_kind kind;
 
 	if (status != -EREMOTEIO || op->proof != PROOF_NONE) {
@@ -559,31 +431,63 @@ static bool can_get_base(struct op *op)
 	return cid_defined(&base.cid) || ops_folder_is_busy(op, true);
 }
 
+/* Continues after a fetch that has reached its end. op->check.result has the holes that it has
+ * passed. A frame protects nothing below a former hole, so then the root needs its pin again. */
+static void pin_fetched(struct op *op, const struct err *e)
+{
+	struct copy_check *check = &op->check;
+	const bool has_holes = check->result.n_bad > 0;
+	const bool can_pin = partial_can_pin_root(&op->cid, &check->result);
+	const unsigned change = has_holes && op->holes.is_partial
+				    ? partial_compare(op->tracker, &op->cid, &check->result)
+				    : HOLES_FILLED;
+
+	if (op->was_listed ? change == 0 && cid_equal(&check->base.cid, &op->cid) : !can_pin) {
+		copy_check_error(op->tracker, check, e, op->error);
+		fail_with_text(op);
+		return;
+	}
+	partial_add_holes(&check->result, &check->holes);
+	kubo_walk_result_deinit(&check->result);
+	if (op->was_listed &&
+	    !(cid_defined(&op->holes.frame) && change & HOLES_FILLED && can_pin)) {
+		start_check(op);
+		return;
+	}
+	op->may_have_pinned = true;
+	op_reset_stall_clock(op);
+	check_started(op, kubo_pin_root(op->tracker->opt.kubo, &op->cid, patience_of(op), on_pinned,
+					op, &op->call));
+}
+
 static void on_fetched(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct op *op = arg;
+	const bool has_ended = status == 0 || (status == -EIO && result->has_marks);
 
+	op->holes.is_walking = false;
 	if (end_if_cancelled(op, status, e))
 		return;
-	if (status == -EIO && result->n_bad > 0) {
-		op->check.result = *result;
-		*result = (struct kubo_walk_result){ .bytes = 0 };
+	op->check.result = *result;
+	*result = (struct kubo_walk_result){ .bytes = 0 };
+	if (op->was_listed && partial_lacks_root(&op->cid, &op->check.result)) {
+		pin_fetched(op, e);
+	} else if (!has_ended && status == -EIO && op->check.result.n_bad > 0) {
 		fail_incomplete(op, e);
 	} else if (status == -ESTALE) {
 		end_for_bad_base(op, e);
 	} else if (status == -ENOENT && op->room.limit == FETCH_REFUSED) {
 		fail_with_text(op);
-	} else if (status < 0) {
+	} else if (!has_ended) {
+		op->holes.has_findings =
+		    op->is_present && partial_lacks_root(&op->cid, &op->check.result);
 		fail_attempt(op, status, e);
 	} else if (can_get_base(op)) {
 		end_attempt(op, STATUS_UNDEFINED, NULL);
 	} else if (is_direct(op)) {
 		pin_add(op);
 	} else {
-		op->may_have_pinned = true;
-		op_reset_stall_clock(op);
-		check_started(op, kubo_pin_root(op->tracker->opt.kubo, &op->cid, patience_of(op),
-						on_pinned, op, &op->call));
+		pin_fetched(op, e);
 	}
 }
 
@@ -596,13 +500,19 @@ static void on_walk_progress(void *arg, const struct kubo_progress_report *repor
 
 static void start_walk(struct op *op)
 {
-	struct kubo_walk_options opt =
-	    copy_check_walk_options(op->tracker, &op->cid, &op->check.base);
+	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid);
 
 	opt.is_direct = is_direct(op);
 	opt.patience_ms = patience_of(op);
 	opt.progress = on_walk_progress;
-	check_started(op, kubo_walk(op->tracker->opt.kubo, &opt, on_fetched, op, &op->call));
+	opt.holes = op->check.known_holes;
+	/* A pin that is there already needs its frame, also on a full disk. */
+	opt.expects_holes =
+	    op->holes.may_pass &&
+	    (op->room.limit != FETCH_REFUSED || (op->was_listed && !cid_defined(&op->holes.frame)));
+	op->holes.is_walking = true;
+	check_started(
+	    op, copy_check_walk(op->tracker, &opt, &op->check.base, on_fetched, op, &op->call));
 }
 
 /* ---- the first steps ---- */
@@ -623,9 +533,11 @@ static void start_pinning(struct op *op)
 	/* pin/add fetches missing blocks even with offline=true, so only a walk can stay local. */
 	op->is_local = admission == ADMIT_LOCAL ||
 		       (op->kind == OP_HANDOVER && atomic_load(&op->tracker->no_copies));
-	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid);
+	walks =
+	    op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid) || op->was_listed;
 	if (walks) {
-		verified_expect_pin(op->tracker, &op->cid);
+		if (!op->was_listed)
+			verified_expect_pin(op->tracker, &op->cid);
 		op->proof = PROOF_NONE;
 	} else if (op->proof == PROOF_COPY) {
 		require_check(op);
@@ -633,16 +545,20 @@ static void start_pinning(struct op *op)
 	op_move(op, OP_PINNING);
 	op_reset_stall_clock(op);
 	runtime_publish_activity(op->tracker);
-	connect_origins(op->tracker, op->serial);
+	sources_connect_origins(op->tracker, op->serial);
 	if (walks)
 		start_walk(op);
 	else
 		pin_add(op);
 }
 
+/* A check takes each missing block for damage, so it gets only copies that have had all blocks. */
 static void start_with_base(struct op *op)
 {
-	if (op->was_listed)
+	const struct op_holes *holes = &op->holes;
+	const bool may_lack_blocks = holes->has_row ? !holes->is_only_damaged : op->owns_pin;
+
+	if (op->was_listed && !(holes->may_pass && may_lack_blocks))
 		start_check(op);
 	else
 		start_pinning(op);
@@ -668,7 +584,7 @@ static void choose_base(struct op *op)
 {
 	find_base(op, &op->check.base);
 	if (cid_defined(&op->check.base.cid))
-		check_started(op, kubo_pin_ls_one(op->tracker->opt.kubo, &op->check.base.cid,
+		check_started(op, kubo_pin_ls_one(op->tracker->opt.kubo, &op->check.base.pin,
 						  KUBO_RECURSIVE, on_base_kind, op, &op->call));
 	else
 		start_with_base(op);
@@ -683,8 +599,10 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		return;
 	ops_note_latency(op->tracker, clock_mono_ms() - op->progress_ms);
 	op->was_listed = kind != KUBO_UNPINNED;
+	if (!op->was_listed)
+		op->holes.frame.len = 0;
 	op->is_unpinned = !op->was_listed;
-	op->owns_pin &= op->was_listed;
+	op->owns_pin &= op->was_listed && !op->holes.is_partial;
 	if (op->kind == OP_UNPIN && op->was_listed) {
 		pin_rm(op);
 	} else if (op->kind == OP_UNPIN) {
@@ -711,14 +629,14 @@ static void query_pin(struct op *op)
 {
 	enum kubo_pin_kind kind =
 	    is_direct(op) && op->kind != OP_UNPIN ? KUBO_DIRECT : KUBO_RECURSIVE;
+	const struct cid *pin = cid_defined(&op->holes.frame) ? &op->holes.frame : &op->cid;
 	struct tracker *tracker = op->tracker;
 
 	op_move(op, OP_QUERYING);
 	if (op->kind == OP_PIN && !op->is_retry)
 		runtime_publish(tracker, &op->cid, op->serial, STATUS_PINNING, NULL);
 	op_reset_stall_clock(op);
-	check_started(op,
-		      kubo_pin_ls_one(tracker->opt.kubo, &op->cid, kind, on_kind, op, &op->call));
+	check_started(op, kubo_pin_ls_one(tracker->opt.kubo, pin, kind, on_kind, op, &op->call));
 }
 
 /* Without its root block, a pin in the local lane stays queued. */
@@ -750,21 +668,4 @@ void attempt_start(struct op *op)
 	} else {
 		query_pin(op);
 	}
-}
-
-/* ---- start and stop ---- */
-
-void attempt_init(struct tracker *tracker)
-{
-	list_init(&tracker->attempts.connects);
-}
-
-void attempt_stop_all(struct tracker *tracker)
-{
-	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
-		op_cancel(op);
-	if (tracker->attempts.empty_call)
-		kubo_cancel(tracker->attempts.empty_call);
-	list_each_entry_safe (struct origin_dial, dial, &tracker->attempts.connects, link)
-		kubo_cancel(dial->call);
 }

@@ -28,8 +28,10 @@
  *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
  *     failed.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
- *   - The check leaves bad blocks: the attempt has failed. If it has made Kubo's pin itself, it
- *     removes that pin, since an incomplete pin prevents all garbage collections.
+ *   - Blocks are missing or bad: the attempt fetches and checks all others, and fails with a
+ *     partial copy (partial.h). Its retries skip step 3 if this peer has had all the holes. If the
+ *     copy can get no frame, an attempt removes the pin that it has made, since an incomplete pin
+ *     prevents all garbage collections.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
  *     have pinned the CID by then. So if the CID is still in the pinset, results.c sets the flag
  *     `was_pinned` in the pin's stored status. The flag tells the tracker that Kubo may have a pin
@@ -39,27 +41,6 @@
 
 #include "cluster/tracker/ops.h"
 
-/* The auxiliary calls that help Kubo to find content. No operation waits for them. */
-struct tracker_attempts {
-	struct list connects; /* The running calls that connect Kubo to the origins of pins. */
-	unsigned n_connects;
-	/* The running call that stores the block of zero length in Kubo, or NULL. Kubo cannot fetch
-	 * that block from other nodes. */
-	struct kubo_call *empty_call;
-	int64_t empty_ms; /* The monotonic time at which an empty block was last sent. */
-};
-
-/* Initializes the empty list of auxiliary calls. */
-void attempt_init(struct tracker *tracker);
-
-/* Cancels all running operations and auxiliary calls. */
-void attempt_stop_all(struct tracker *tracker);
-
 /* Starts @op, which is in the state OP_NEW. The caller must not use @op afterwards, because an
  * operation whose first call cannot start may be freed at once. */
 void attempt_start(struct op *op);
-
-/* Stores the block of zero length in Kubo, at most every 15 s, while some running pin makes no
- * progress. Kubo nodes do not send empty blocks to each other. Without this function, a Kubo that
- * pins a folder with an empty file would search for that block for ever. Call it each second. */
-void attempt_supply_empty_block(struct tracker *tracker);

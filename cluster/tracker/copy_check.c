@@ -15,21 +15,46 @@
 #define ROOM_BYTES ((uint64_t)16 << 20) /* A check that fetches needs this much free space. */
 
 struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
-						 const struct cid *cid,
-						 const struct walk_base *base)
+						 const struct cid *cid)
 {
-	const struct damaged_copy *damaged =
-	    base && base->is_damaged ? damage_find(tracker, &base->cid) : NULL;
 	struct kubo_walk_options opt = { .tree.root = cid };
 
 	if (tracker->space.blocks.s[0])
 		opt.repository = &tracker->space.repository;
-	/* The entry of a damaged base may have gone since the base was chosen. */
-	if (damaged && verified_has_marks(tracker, damaged))
-		opt.tree.marks = &damaged->result.marks;
-	if (base && (!base->is_damaged || opt.tree.marks))
-		opt.tree.base = &base->cid;
 	return opt;
+}
+
+/* Returns false if the partial @base has lost its survey since it was chosen, and is not whole. */
+static bool read_marks(struct tracker *tracker, const struct cid *base, struct block_marks *ret)
+{
+	struct check_record record;
+	struct store_txn *txn;
+	bool is_valid;
+
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return false;
+	is_valid = checks_get(txn, base, &record) == 0 &&
+		   (!record.is_doubted || tracker_read_marks(txn, base, ret, NULL) == 0);
+	store_read_end(txn);
+	return is_valid;
+}
+
+int copy_check_walk(struct tracker *tracker, const struct kubo_walk_options *opt,
+		    const struct walk_base *base, kubo_walk_done done, void *arg,
+		    struct kubo_call **ret_call)
+{
+	struct kubo_walk_options with_base = *opt;
+	struct block_marks marks = { .n = 0 };
+	int r;
+
+	if (cid_defined(&base->cid) &&
+	    (!base->is_partial || read_marks(tracker, &base->cid, &marks))) {
+		with_base.tree.base = &base->cid;
+		with_base.tree.marks = base->is_partial ? &marks : NULL;
+	}
+	r = kubo_walk(tracker->opt.kubo, &with_base, done, arg, ret_call);
+	block_marks_deinit(&marks);
+	return r;
 }
 
 /* Without a bad block, -ENOSPC and -EIO mean that a repair has not reached the disk. */
@@ -39,11 +64,11 @@ bool copy_check_has_evidence(const struct copy_check *check, int status)
 	       (status == -EIO && check->n_healed > 0);
 }
 
-void copy_check_error(const struct copy_check *check, const struct err *e,
-		      char ret[STATUS_ERROR_MAX])
+void copy_check_error(const struct tracker *tracker, const struct copy_check *check,
+		      const struct err *e, char ret[STATUS_ERROR_MAX])
 {
 	if (check->result.n_listed > 0)
-		damage_error(check->result.listed[0].path, check->result.listed[0].cid, ret);
+		partial_error(tracker, &check->result, ret);
 	else
 		snprintf(ret, STATUS_ERROR_MAX, "%.*s", STATUS_ERROR_MAX - 1, e->msg);
 }
@@ -85,6 +110,72 @@ static void await_collection(struct copy_check *check)
 		results_await_sync(check->tracker, &check->sync);
 }
 
+static void on_root_pinned(void *arg, int status, const struct err *e)
+{
+	struct copy_check *check = arg;
+
+	check->lock_call = NULL;
+	check->is_framed = status < 0;
+	if (status < 0)
+		check->done(check, status, e);
+	else
+		results_await_sync(check->tracker, &check->sync);
+}
+
+/* A collection can delete the blocks below a filled hole until the root is pinned, so the check
+ * begins again after that. */
+static void pin_root(struct copy_check *check)
+{
+	struct err e;
+	const int r = check->is_cancelled ? -ECANCELED
+					  : kubo_pin_root(check->tracker->opt.kubo, check->cid, 0,
+							  on_root_pinned, check, &check->lock_call);
+
+	kubo_walk_result_deinit(&check->result);
+	if (r < 0)
+		check->done(check, err_sys(&e, r, "could not pin the healed copy"), &e);
+}
+
+static bool needs_root_pin(const struct copy_check *check)
+{
+	return check->is_framed && partial_can_pin_root(check->cid, &check->result) &&
+	       (check->result.n_bad == 0 ||
+		partial_compare(check->tracker, check->cid, &check->result) & HOLES_FILLED);
+}
+
+/* The scrub leaves a partial copy to its attempts. So a survey from before the scrub is a base only
+ * for further partial copies. */
+static bool needs_fresh_base(const struct copy_check *check)
+{
+	return check->result.n_bad == 0 && check->base.is_partial &&
+	       verified_is_overtaken(check->tracker, check->base.checked);
+}
+
+/* Continues after a walk that has reached its end, with or without bad blocks. */
+static void continue_check(struct copy_check *check, int status, const struct err *e)
+{
+	struct err reason;
+
+	partial_add_holes(&check->result, &check->holes);
+	if (needs_root_pin(check)) {
+		pin_root(check);
+	} else if (needs_fresh_base(check)) {
+		check->base = (struct walk_base){ .is_partial = false };
+		check->checked = verified_time(check->tracker, clock_now_ns());
+		kubo_walk_result_deinit(&check->result);
+		await_collection(check);
+	} else if (check->result.n_healed == 0) {
+		check->has_ended_well = true;
+		check->done(check, status, e);
+	} else if (check->n_walks < WALKS_MAX) {
+		await_collection(check);
+	} else {
+		err_set(&reason, -EIO,
+			"Kubo keeps losing the blocks that it fetches: check its disk");
+		check->done(check, -EIO, &reason);
+	}
+}
+
 static void on_walked(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct copy_check *check = arg;
@@ -104,15 +195,10 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 			 (unsigned long long)check->result.n_healed, cid_text(check->cid).s);
 	if (status == -ECANCELED && check->no_room.code < 0 && !check->is_cancelled)
 		check->done(check, err_set(&reason, -ENOSPC, "%s", check->no_room.msg), &reason);
-	else if (status < 0 || check->result.n_healed == 0)
-		check->done(check, status, e);
-	else if (check->n_walks < WALKS_MAX)
-		await_collection(check);
+	else if (status == 0 || (status == -EIO && check->result.has_marks && !check->is_scrub))
+		continue_check(check, status, e);
 	else
-		check->done(check,
-			    err_set(&reason, -EIO,
-				    "Kubo keeps losing the blocks that it fetches: check its disk"),
-			    &reason);
+		check->done(check, status, e);
 }
 
 /* The check is as old as its base, which was chosen before the check began. A time in the future
@@ -128,23 +214,26 @@ static void take_time_of_base(struct copy_check *check)
 
 static int start_walk(struct copy_check *check)
 {
-	struct kubo_walk_options opt =
-	    copy_check_walk_options(check->tracker, check->cid, &check->base);
+	struct kubo_walk_options opt = copy_check_walk_options(check->tracker, check->cid);
 
 	opt.purpose = check->is_scrub ? KUBO_WALK_CHECK_UNTIL_BAD : KUBO_WALK_CHECK;
 	opt.is_direct = check->is_direct;
 	opt.patience_ms = PATIENCE_MS;
 	opt.progress = on_progress;
 	opt.tree.resume = &check->resume;
+	opt.holes = &check->holes;
+	opt.expects_holes = check->expects_holes;
+	if (check->n_walks++ == 0 && check->known_holes)
+		block_marks_copy(&check->holes, check->known_holes);
+	check->n_fetched = 0;
 	if (check->result.has_marks) { /* Only what was healed is read again. */
 		opt.tree.base = check->cid;
 		opt.tree.marks = &check->result.marks;
-	} else if (opt.tree.base && cid_defined(opt.tree.base)) {
-		take_time_of_base(check);
+		return kubo_walk(check->tracker->opt.kubo, &opt, on_walked, check, &check->call);
 	}
-	check->n_walks++;
-	check->n_fetched = 0;
-	return kubo_walk(check->tracker->opt.kubo, &opt, on_walked, check, &check->call);
+	if (cid_defined(&check->base.cid))
+		take_time_of_base(check);
+	return copy_check_walk(check->tracker, &opt, &check->base, on_walked, check, &check->call);
 }
 
 static void on_synced(struct sync_waiter *waiter, const struct err *sync_error)

@@ -3,6 +3,8 @@
  * (ipfs/kubo_walk.h). If blocks had to be fetched, it syncs and hashes these again. So a check that
  * succeeds has read each of its blocks back from the disk. Attempts to pin and scrubs both use it.
  *
+ * If the copy has a frame, and a hole is filled, the check pins the root and begins again.
+ *
  * A garbage collection that has met an empty block deletes the blocks below it, even if the block
  * is healed meanwhile. So the check waits for a running collection before each sync.
  *
@@ -24,6 +26,13 @@ struct copy_check {
 	bool is_scrub;
 	/* Kubo has just made the pin, so no earlier collection is still running. */
 	bool is_new_pin;
+	/* Kubo pins only a frame (frames.h). The check resets this if it pins the root. */
+	bool is_framed;
+	bool expects_holes; /* see kubo_walk_options */
+	/* The check does not wait for the blocks in these sets. It borrows the first, which may be
+	 * NULL. */
+	const struct block_marks *known_holes;
+	struct block_marks holes;
 	struct walk_base base;
 	struct walk_position resume;
 	kubo_progress progress; /* It gets this struct as its argument, and may be NULL. */
@@ -38,16 +47,17 @@ struct copy_check {
 	struct check_time checked;
 	uint64_t bytes, n_healed, n_unhashed, n_oversized;
 	bool has_failed_sync;
-	/* This is the result of the last walk. The owner frees it. */
+	/* This is the result of the last walk. */
 	struct kubo_walk_result result;
 
 	/* ---- private, but the owner may pause and describe @call ---- */
 
 	struct kubo_call *call;      /* The running walk, or NULL while the check waits. */
-	struct kubo_call *lock_call; /* It waits for a collection. */
+	struct kubo_call *lock_call; /* It waits for a collection, or pins the root. */
 	struct tracker *tracker;
 	struct sync_waiter sync;
 	unsigned n_walks;
+	bool has_ended_well; /* The last walk has reached its end, and has healed nothing. */
 	bool is_cancelled;
 	uint64_t n_fetched;
 	struct err no_room;
@@ -55,6 +65,19 @@ struct copy_check {
 
 /* Starts the check. */
 void copy_check_start(struct tracker *tracker, struct copy_check *check);
+
+/* Frees the memory of a check that is not running. */
+static inline void copy_check_deinit(struct copy_check *check)
+{
+	kubo_walk_result_deinit(&check->result);
+	block_marks_deinit(&check->holes);
+}
+
+/* Returns whether the check has found bad blocks, and has read all others back from the disk. */
+static inline bool copy_check_is_survey(const struct copy_check *check)
+{
+	return check->has_ended_well && check->result.n_bad > 0 && !check->is_direct;
+}
 
 /* Makes a running check end soon, with -ECANCELED. */
 static inline void copy_check_cancel(struct copy_check *check)
@@ -71,11 +94,14 @@ static inline void copy_check_cancel(struct copy_check *check)
 bool copy_check_has_evidence(const struct copy_check *check, int status);
 
 /* Writes the error text for a pin whose check has ended with the reason @e. */
-void copy_check_error(const struct copy_check *check, const struct err *e,
-		      char ret[STATUS_ERROR_MAX]);
+void copy_check_error(const struct tracker *tracker, const struct copy_check *check,
+		      const struct err *e, char ret[STATUS_ERROR_MAX]);
 
-/* Returns the options for any walk of @cid in this Kubo against @base, which may be NULL. They
- * point into the tracker and the arguments. */
+/* Returns the options for any walk of @cid in this Kubo. They point into the arguments. */
 struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
-						 const struct cid *cid,
-						 const struct walk_base *base);
+						 const struct cid *cid);
+
+/* Works like kubo_walk, but against @base. */
+int copy_check_walk(struct tracker *tracker, const struct kubo_walk_options *opt,
+		    const struct walk_base *base, kubo_walk_done done, void *arg,
+		    struct kubo_call **ret_call);

@@ -26,14 +26,6 @@
 
 /* ---- damaged blocks ---- */
 
-static bool is_wanted(const struct tracker *tracker, const struct cid *block)
-{
-	list_each_entry (const struct damaged_copy, copy, &tracker->damage.copies, link)
-		if (damage_has_block(copy, block))
-			return true;
-	return false;
-}
-
 /* Forgets the lost and unreadable blocks that nothing needs, from the present one of the pass up to
  * the first that stays. Returns whether it has forgotten any. */
 static bool forget_unwanted(struct tracker *tracker)
@@ -46,7 +38,7 @@ static bool forget_unwanted(struct tracker *tracker)
 		kubo_damage_cid(&damage, &block);
 		if (damage.kind == KUBO_DAMAGE_WRONG ||
 		    (!damage.is_abandoned && clock_mono_ms() < damage.found_ms + UNWANTED_MS) ||
-		    is_wanted(tracker, &block))
+		    block_marks_have(&tracker->partials.damaged, &block))
 			break;
 		kubo_damage_forget(&block);
 		has_forgotten = true;
@@ -54,49 +46,13 @@ static bool forget_unwanted(struct tracker *tracker)
 	return has_forgotten;
 }
 
-static bool has_healed_block(const struct damaged_copy *copy)
-{
-	struct cid block;
-
-	for (size_t i = 0; i < copy->result.n_listed; i++) {
-		const char *text = copy->result.listed[i].cid;
-
-		if (cid_parse(text, strlen(text), &block, NULL) == 0 &&
-		    kubo_damage_find(&block, NULL) == 0)
-			return true;
-	}
-	return false;
-}
-
-void tracker_retry_holes(struct tracker *tracker)
-{
-	atomic_store(&tracker->retries_holes, true);
-}
-
 static void retry_healed_pins(struct tracker *tracker)
 {
 	const uint64_t n_healed = kubo_damage_counts().healed;
-	bool is_due = false;
 
-	if (n_healed == tracker->disk_check.n_healed)
-		return;
-	/* An attempt that is running may have passed the block already. */
-	list_each_entry (const struct op, op, &tracker->ops.all, item)
-		if (damage_find(tracker, &op->cid))
-			return;
+	if (n_healed != tracker->disk_check.n_healed && tracker->partials.n_copies > 0)
+		tracker_retry_holes(tracker);
 	tracker->disk_check.n_healed = n_healed;
-	list_each_entry (const struct damaged_copy, copy, &tracker->damage.copies, link)
-		is_due = is_due || has_healed_block(copy);
-	if (!is_due)
-		return;
-	list_each_entry_safe (struct damaged_copy, copy, &tracker->damage.copies, link) {
-		struct cid cid;
-
-		cid_copy(&cid, &copy->cid);
-		tracker_recover(tracker, &cid);
-		if (!copy->result.has_marks && has_healed_block(copy))
-			damage_remove(tracker, &cid);
-	}
 }
 
 static void on_verified(void *arg, int status, const struct err *e)
@@ -303,7 +259,6 @@ void disk_check_tick(struct tracker *tracker)
 	if (clock_mono_ms() < check->due_ms)
 		return;
 	check->due_ms = clock_mono_ms() + CHECK_MS;
-	damage_prune(tracker);
 	if (check->call && check->is_fetching && forget_unwanted(tracker))
 		kubo_cancel(check->call);
 	else if (!check->call && !must_yield)

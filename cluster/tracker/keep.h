@@ -51,6 +51,9 @@ enum keep_reason {
 /* Exception: an attempt withdraws its provisional pin of a copy that it cannot complete. */
 #define KEEP_EXCEPT_FOR_WITHDRAWAL (KEEP_FOR_PINSET | KEEP_POSSIBLE_COPY)
 
+/* Exception: a frame takes the place of the pin of a partial copy (frames.h). */
+#define KEEP_EXCEPT_FOR_FRAME (~(unsigned)(KEEP_TEMPORARY | KEEP_UNREADABLE | KEEP_ALLOCATED_ROOT))
+
 /* An incremental scan that reads the queued and failed pins, and collects the CIDs that they name
  * in their option pin_update. */
 struct update_scan {

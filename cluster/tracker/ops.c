@@ -149,7 +149,7 @@ void op_free(struct op *op)
 {
 	if (op->state != OP_DONE)
 		op_move(op, OP_DONE);
-	kubo_walk_result_deinit(&op->check.result);
+	copy_check_deinit(&op->check);
 	free(op);
 }
 
@@ -411,7 +411,12 @@ bool ops_folder_is_busy(const struct op *op, bool only_checks)
 		    other->is_obsolete || (op->is_present && !other->is_present) ||
 		    (other->proof != PROOF_NONE && !other->has_tried_pin))
 			continue;
+		/* A partial copy is a base during its retry too, unless it has new damage. */
+		if (other->holes.is_partial && other->damaged_ns == 0 && !op->holes.is_partial &&
+		    op->is_present)
+			continue;
 		if (other->state == OP_VERIFYING || other->is_verified ||
+		    other->holes.is_surveyed ||
 		    (!only_checks && op_is_running(other) && !op_is_stalled(other)))
 			return true;
 	}

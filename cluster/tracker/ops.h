@@ -123,6 +123,29 @@ struct op_room {
 	uint64_t user_requests;
 };
 
+/* What an attempt knows and does about holes (partial.h). */
+struct op_holes {
+	/* These fields are set when the operation is created. */
+	bool has_row;         /* The store has holes of the copy. */
+	bool is_partial;      /* They come from a survey. */
+	bool is_only_damaged; /* This peer has had each of them. */
+	bool was_whole;
+	bool may_pass;    /* A fetch continues around holes. */
+	bool asks;        /* A stalled walk asks the members (mending.h). */
+	struct cid frame; /* Kubo pins this CID in place of the root, unless it is undefined. */
+
+	bool is_walking; /* op.call is a walk. */
+	const struct block_question *question;
+	int64_t answered_ms; /* the monotonic time of the last question or answer */
+	bool was_denied;     /* That answer had unavailable blocks. */
+	/* A hole may have been filled meanwhile, so a failure is retried at once. */
+	atomic_bool is_repeated;
+
+	bool has_findings; /* op.check.result is to be stored. */
+	bool is_surveyed;  /* see partial_copy.is_surveyed */
+	unsigned change;   /* The commit sets these flags HOLES_*. */
+};
+
 struct op {
 	struct tracker *tracker;
 	enum op_kind kind;
@@ -169,6 +192,7 @@ struct op {
 	bool is_verified;   /* A check has found the copy whole. */
 	/* The check of the copy. Its base is that of the fetch too. */
 	struct copy_check check;
+	struct op_holes holes;
 	/* The pin was changed or removed, or the tracker is closing, so the result is
 	 * not needed. */
 	bool is_obsolete;

@@ -77,6 +77,13 @@ int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row 
 	return r < 0 ? r : status_get(txn, serial, ret_status);
 }
 
+int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid)
+{
+	const int r = holes_del(txn, cid);
+
+	return r < 0 ? r : checks_del(txn, cid);
+}
+
 /* ---- what is required of Kubo ---- */
 
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin)
@@ -232,12 +239,18 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 {
 	struct status_row row = { .since_ns = clock_now_ns() };
 	struct check_record record;
+	struct partial_copy partial;
 	struct unpin_row unpin;
 	bool has_copy;
 	int r;
 
 	checks_get(txn, cid, &record);
-	has_copy = status_was_pinned(old) || record.is_provisional;
+	holes_get_copy(txn, cid, &partial);
+	has_copy = status_was_pinned(old) || record.is_provisional || partial.is_surveyed ||
+		   partial.has_root_pin;
+	r = has_copy ? 0 : holes_del(txn, cid);
+	if (r < 0)
+		return r;
 	if (want == WANT_SHARDED) {
 		row.status = STATUS_SHARDED;
 		r = has_copy ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : 0;
@@ -299,7 +312,8 @@ int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *ci
 	r = put_handover(txn, serial, &row, HANDOVER_RELEASED);
 	if (r < 0)
 		return r;
-	return unpin ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : checks_del(txn, cid);
+	return unpin ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns())
+		     : pin_state_forget_copy(txn, cid);
 }
 
 int tracker_reclaim(struct store_txn *txn, uint64_t serial)

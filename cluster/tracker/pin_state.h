@@ -83,6 +83,9 @@ int pin_state_move(struct store_txn *txn, uint64_t serial, enum pin_state from,
 int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row *ret_pin,
 		   struct status_row *ret_status);
 
+/* Deletes the check record and the holes of a copy that this peer no longer has. */
+int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid);
+
 /* Returns what the pin in @row requires of this peer's Kubo. Decodes the pin into @pin, which the
  * caller has initialized. */
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin);

@@ -57,7 +57,8 @@ static bool has_running_call(struct tracker *tracker, const struct cid *cid)
 	list_each_entry (struct op, op, &tracker->ops.running, link)
 		if (cid_equal(&op->cid, cid))
 			return true;
-	return rescue_has(tracker, cid);
+	return rescue_has(tracker, cid) || frames_has(&tracker->frames, cid) ||
+	       recheck_is_pinning(tracker, cid);
 }
 
 /* ---- pins ---- */
@@ -74,6 +75,34 @@ static void finish_without_call(struct tracker *tracker, const struct pin_row *r
 		op_finish(op, STATUS_PIN_ERROR, "could not read the pin from the store");
 	else
 		op_finish(op, want == WANT_SHARDED ? STATUS_SHARDED : STATUS_REMOTE, NULL);
+}
+
+/* Only a retry of a copy whose survey is up to date waits for accepted holes. For an earlier
+ * version, that retry must have been requested, since a folder has hundreds of them. */
+static void describe_holes(struct op *op, const struct store_txn *txn,
+			   const struct status_row *status, const struct check_record *record)
+{
+	const bool is_version = op->folder != 0, is_automatic = status->status == STATUS_PIN_ERROR;
+	struct tracker *tracker = op->tracker;
+	struct op_holes *holes = &op->holes;
+	struct partial_copy copy;
+
+	holes->was_whole =
+	    !record->is_gone && (record->checked_ns != 0 || record->has_lost_pin ||
+				 (status_was_pinned(status) && !record->is_provisional &&
+				  (!is_version || record->damaged_ns != 0)));
+	if (tracker->pin.max_depth == PIN_DEPTH_DIRECT)
+		return;
+	holes->has_row = partial_read(txn, &op->cid, &copy);
+	holes->is_partial = copy.is_surveyed;
+	holes->is_only_damaged = holes->has_row && partial_is_only_damaged(txn, &op->cid);
+	if (partial_pin(&copy) == &copy.frame)
+		cid_copy(&holes->frame, &copy.frame);
+	holes->may_pass = holes->is_partial || (is_version && op->kind == OP_PIN);
+	holes->asks = holes->may_pass && !(holes->is_partial && is_automatic);
+	if (is_version && (!verified_has_survey(tracker, txn, &copy) || status->attempts == 0 ||
+			   (is_automatic && !op->is_present)))
+		op->check.known_holes = &tracker->partials.accepted;
 }
 
 /* Creates the operation on the pin in @row, which must be decoded in tracker->pin. Returns NULL if
@@ -99,6 +128,7 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	op->owns_pin = record.is_provisional;
 	op->disk_epoch = sync_failure_epoch();
 	op->attempts = status->attempts;
+	describe_holes(op, txn, status, &record);
 	return op;
 }
 
@@ -291,7 +321,7 @@ void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
 	op->want = want;
 	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
 	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
-	if (rescue_has(tracker, &op->cid) ||
+	if (rescue_has(tracker, &op->cid) || frames_has(&tracker->frames, &op->cid) ||
 	    (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		op_free(op);
 	else

@@ -34,11 +34,14 @@ struct outcome {
 	struct check_time checked;
 	char error[STATUS_ERROR_MAX]; /* It is empty if the copy is whole. */
 	struct buf changed;           /* the serials of the pins whose status has changed */
+	bool is_confirmed;            /* see RECHECK_SAME_HOLES */
+	bool spreads;                 /* The other versions of the folder were put in doubt. */
+	unsigned holes_change;        /* the flags HOLES_* */
 };
 
 /* A copy that has stopped counting meanwhile is left to the attempt that checks it. A version that
  * is kept only for the history gets no attempts. */
-static int write_whole(struct store_txn *txn, const struct outcome *outcome)
+static int write_whole(struct store_txn *txn, struct outcome *outcome)
 {
 	struct check_record record;
 	struct status_row status;
@@ -47,6 +50,7 @@ static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 				status_get(txn, row.serial, &status) == 0 &&
 				status_was_pinned(&status);
 	const int64_t checked_ns = verified_time_to_store(txn, outcome->checked);
+	int r;
 
 	checks_get(txn, &outcome->cid, &record);
 	if (!is_tracked &&
@@ -57,7 +61,55 @@ static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 	record = (struct check_record){ .checked_ns = checked_ns,
 					.is_transient = record.is_transient,
 					.has_lost_pin = record.is_gone };
-	return checks_put(txn, &outcome->cid, &record);
+	r = partial_save_whole(txn, &outcome->cid, &outcome->holes_change);
+	return r < 0 ? r : checks_put(txn, &outcome->cid, &record);
+}
+
+/* The holes of a pin belong to its attempts, so a recheck can only confirm them. */
+static int confirm_survey(struct store_txn *txn, struct outcome *outcome)
+{
+	struct partial_copy copy;
+
+	if (outcome->holes_change == HOLES_ADDED)
+		return verified_distrust_survey(txn, outcome->tracker, &outcome->cid);
+	if (outcome->holes_change != 0 || !partial_read(txn, &outcome->cid, &copy))
+		return 0;
+	copy.checked = outcome->checked;
+	outcome->is_confirmed = true;
+	return holes_update(txn, &copy);
+}
+
+/* A survey that new damage or an unpin has overtaken is dropped. */
+static int write_damage(struct store_txn *txn, struct outcome *outcome)
+{
+	const struct recheck *recheck = outcome->waiting;
+	const struct copy_check *check = &recheck->check;
+	const unsigned reasons = keep_stored_reasons(outcome->tracker, txn, &outcome->cid);
+	struct partial_findings findings = { .cid = &outcome->cid,
+					     .result = &check->result,
+					     .checked = check->checked,
+					     .is_version = recheck->is_version,
+					     .was_whole = !recheck->record.is_gone,
+					     .has_root_pin =
+						 !check->is_framed && !recheck->record.is_gone };
+	struct check_record record;
+	int r = 0;
+
+	if (copy_check_is_survey(check) && (reasons & KEEP_FOR_PINSET))
+		return confirm_survey(txn, outcome);
+	checks_get(txn, &outcome->cid, &record);
+	findings.is_surveyed =
+	    copy_check_is_survey(check) && record.damaged_ns == recheck->record.damaged_ns;
+	outcome->spreads = check->is_scrub;
+	if (outcome->spreads)
+		r = verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
+					   &outcome->changed);
+	if (r == 0 && check->result.n_bad > 0 && (reasons & KEEP_AS_COPY) &&
+	    (check->is_scrub || findings.is_surveyed))
+		r = partial_save(txn, &findings, &outcome->holes_change);
+	if (r == 0)
+		r = holes_review(txn, &outcome->cid);
+	return r < 0 ? r : 0;
 }
 
 static int write_outcome(struct store_txn *txn, struct store_batch *batch)
@@ -67,6 +119,9 @@ static int write_outcome(struct store_txn *txn, struct store_batch *batch)
 	buf_reset(&outcome->changed);
 	if (!outcome->error[0])
 		return write_whole(txn, outcome);
+	if (outcome->waiting)
+		return write_damage(txn, outcome);
+	outcome->spreads = true;
 	return verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
 				      &outcome->changed);
 }
@@ -76,7 +131,7 @@ static void end_recheck(struct recheck *recheck, enum recheck_result result)
 	struct tracker *tracker = recheck->check.tracker;
 
 	list_del(&recheck->link);
-	kubo_walk_result_deinit(&recheck->check.result);
+	copy_check_deinit(&recheck->check);
 	recheck->is_running = false;
 	recheck->done(recheck, result);
 	runtime_unref(tracker);
@@ -88,6 +143,8 @@ static void on_outcome_written(struct store_batch *batch, int status)
 	struct tracker *tracker = outcome->tracker;
 	enum recheck_result result = outcome->error[0] ? RECHECK_DAMAGED : RECHECK_WHOLE;
 
+	if (outcome->is_confirmed)
+		result = RECHECK_SAME_HOLES;
 	if (status < 0) {
 		log_warn("could not save the result of a check of %s: %s",
 			 cid_text(&outcome->cid).s, strerror(-status));
@@ -97,8 +154,9 @@ static void on_outcome_written(struct store_batch *batch, int status)
 		results_publish(tracker, (const void *)outcome->changed.data,
 				(unsigned)(outcome->changed.len / sizeof(uint64_t)));
 	}
-	if (outcome->error[0])
-		runtime_schedule(tracker);
+	tracker->partials.history_is_due |= outcome->spreads && status == 0;
+	if (outcome->error[0] || outcome->holes_change != 0)
+		partial_note_saved(tracker, outcome->holes_change);
 	if (outcome->waiting)
 		end_recheck(outcome->waiting, result);
 	buf_deinit(&outcome->changed);
@@ -121,7 +179,7 @@ static struct outcome *outcome_new(struct tracker *tracker, const struct cid *ci
 
 static void submit_outcome(struct outcome *outcome)
 {
-	if (outcome->error[0])
+	if (outcome->error[0] && !(outcome->waiting && outcome->waiting->record.is_doubted))
 		log_err("the copy of %s does not count until it is healed: %s",
 			cid_text(&outcome->cid).s, outcome->error);
 	runtime_ref(outcome->tracker);
@@ -192,12 +250,9 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 	err_set(&slow, -EIO,
 		STATUS_DAMAGED "blocks are wrong or lost, and are being fetched again");
 	if (status < 0)
-		copy_check_error(check, status == -ECANCELED ? &slow : e, outcome->error);
-	if (check->result.n_bad > 0)
-		damage_add(tracker, &recheck->cid,
-			   (struct check_time){ 0, check->checked.scrub_ns }, &check->result);
-	else if (status == 0)
-		damage_remove(tracker, &recheck->cid);
+		copy_check_error(tracker, check, status == -ECANCELED ? &slow : e, outcome->error);
+	if (!check->is_scrub)
+		outcome->holes_change = partial_compare(tracker, &recheck->cid, &check->result);
 	outcome->checked = check->checked;
 	outcome->waiting = recheck->is_version || status < 0 ? recheck : NULL;
 	submit_outcome(outcome);
@@ -211,11 +266,77 @@ void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struc
 	cid_copy(&recheck->cid, &pin->cid);
 	recheck->is_version = verified_is_version(pin);
 	recheck->fetching_s = 0;
+	checks_get(txn, &pin->cid, &recheck->record);
 	recheck->check = (struct copy_check){ .cid = &recheck->cid,
 					      .is_direct = pin->max_depth == PIN_DEPTH_DIRECT,
 					      .is_scrub = true,
 					      .done = on_checked };
 	verified_find_base(tracker, txn, pin, NULL, since_ns, &recheck->check.base);
+}
+
+/* Sets tracker->pin to the pin of the record at @place. The record @before it is the likeliest
+ * base.
+ */
+static int describe_record(struct tracker *tracker, const struct store_txn *txn,
+			   const struct keep_place *before, const struct keep_place *place)
+{
+	struct version_record record;
+	int r = records_get(txn, &place->record, &record);
+
+	if (r == 0)
+		r = record_decode(&record, &tracker->pin);
+	if (r == 0 && record_keys_share_name(&before->record, &record.key) &&
+	    records_get(txn, &before->record, &record) == 0)
+		record_cid(&record, &tracker->pin.pin_update);
+	return r;
+}
+
+/* Makes the prepared check of a copy that is in doubt read all that it can. */
+static void prepare_survey(struct tracker *tracker, const struct store_txn *txn,
+			   struct recheck *recheck)
+{
+	recheck->check.is_scrub = false;
+	recheck->check.known_holes = &tracker->partials.accepted;
+	recheck->check.expects_holes = !partial_is_only_damaged(txn, &recheck->cid);
+}
+
+void recheck_prepare_history(struct tracker *tracker, const struct store_txn *txn,
+			     struct recheck *recheck, const struct cid *cid,
+			     const struct keep_place *before, const struct keep_place *place,
+			     int64_t since_ns)
+{
+	struct pin *pin = &tracker->pin;
+	struct partial_copy copy;
+
+	if (describe_record(tracker, txn, before, place) < 0) {
+		pin_reset(pin);
+		cid_copy(&pin->cid, cid);
+		pin->max_depth = PIN_DEPTH_RECURSIVE;
+	}
+	recheck_prepare(tracker, txn, recheck, pin, since_ns);
+	recheck->is_version = true;
+	if (!recheck->record.is_doubted || recheck->record.is_gone)
+		return;
+	prepare_survey(tracker, txn, recheck);
+	recheck->check.is_framed =
+	    partial_read(txn, cid, &copy) && partial_pin(&copy) == &copy.frame;
+}
+
+bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
+		if (cid_equal(&recheck->cid, cid))
+			return true;
+	return frames_has(&tracker->frames, cid) || rescue_has(tracker, cid);
+}
+
+bool recheck_is_pinning(const struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
+		if (recheck->check.is_framed && recheck->check.lock_call &&
+		    cid_equal(&recheck->cid, cid))
+			return true;
+	return false;
 }
 
 void recheck_start(struct tracker *tracker, struct recheck *recheck)
@@ -252,7 +373,7 @@ void recheck_tick(struct tracker *tracker)
 	struct kubo_walk_state state;
 
 	list_each_entry (struct recheck, recheck, &tracker->rechecks.running, link) {
-		if (!recheck->check.call || recheck->check.is_cancelled)
+		if (!recheck->check.call || recheck->check.is_cancelled || !recheck->check.is_scrub)
 			continue;
 		kubo_walk_state(recheck->check.call, &state);
 		recheck->fetching_s = state.is_fetching ? recheck->fetching_s + 1 : 0;
@@ -263,19 +384,26 @@ void recheck_tick(struct tracker *tracker)
 
 /* ---- checks on request ---- */
 
-/* Returns 1 if the copy of @cid counts and was checked at @since_ns or later, 0 if it counts but
- * was not, or else -ENOENT. Leaves the pin in tracker->pin. */
+/* Returns -ENOENT unless the copy of @cid counts or is usable. Otherwise returns whether it was
+ * checked at @since_ns or later, and leaves the pin in tracker->pin. */
 static int judge_copy(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid,
 		      int64_t since_ns)
 {
 	struct check_record record;
+	struct partial_copy copy;
 	struct status_row status;
 	struct pin_row row;
 
 	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
-	    status.status != STATUS_PINNED || pinset_decode(&row, &tracker->pin, NULL) < 0)
+	    pinset_decode(&row, &tracker->pin, NULL) < 0)
 		return -ENOENT;
-	checks_get(txn, cid, &record);
+	if (status.status == STATUS_PINNED)
+		checks_get(txn, cid, &record);
+	else if (status.status != STATUS_REMOTE && partial_read(txn, cid, &copy) &&
+		 copy.is_usable && holes_are_current(txn, &copy))
+		record = (struct check_record){ .checked_ns = copy.checked.ns };
+	else
+		return -ENOENT;
 	return verified_since(&record, since_ns);
 }
 
@@ -310,6 +438,8 @@ static int start_request(struct tracker *tracker)
 	if (r == 0)
 		recheck_prepare(tracker, txn, &tracker->rechecks.requested, &tracker->pin,
 				request->since_ns);
+	if (r == 0 && holes_is_usable(txn, &request->cid))
+		prepare_survey(tracker, txn, &tracker->rechecks.requested);
 	store_read_end(txn);
 	if (r == 0)
 		recheck_start(tracker, &tracker->rechecks.requested);
@@ -321,7 +451,7 @@ static void on_requested_done(struct recheck *recheck, enum recheck_result resul
 	struct tracker *tracker = container_of(recheck, struct tracker, rechecks.requested);
 	struct tracker_rechecks *rechecks = &tracker->rechecks;
 
-	end_request(tracker, result == RECHECK_WHOLE);
+	end_request(tracker, result == RECHECK_WHOLE || result == RECHECK_SAME_HOLES);
 	while (!rechecks->requested.is_running && !list_empty(&rechecks->requests)) {
 		const int r = start_request(tracker);
 
@@ -415,24 +545,27 @@ static bool is_repeated(struct tracker_rechecks *rechecks, const struct cid *cid
 /* Returns whether the copy of @cid counts, or is known to be intact except for other blocks. */
 static bool is_news(struct tracker *tracker, const struct cid *cid, const struct cid *block)
 {
-	const struct damaged_copy *damaged = damage_find(tracker, cid);
 	struct check_record record;
+	struct partial_copy copy;
 	struct status_row status;
+	struct hole_facts facts;
 	struct store_txn *txn;
 	struct pin_row row;
-	bool counts;
+	bool is_new;
 
-	if (damaged)
-		return damaged->result.n_bad == damaged->result.n_listed &&
-		       !damage_has_block(damaged, block);
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return false;
 	checks_get(txn, cid, &record);
-	counts = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-		 !pin_state_is_direct(&row, &tracker->pin) &&
-		 (status.status == STATUS_PINNED || (status.was_pinned && !record.is_doubted));
+	if (partial_read(txn, cid, &copy))
+		is_new = holes_are_current(txn, &copy) && copy.n_holes <= HOLES_MAX &&
+			 holes_find(txn, block, &facts) == -ENOENT;
+	else
+		is_new =
+		    pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+		    !pin_state_is_direct(&row, &tracker->pin) &&
+		    (status.status == STATUS_PINNED || (status.was_pinned && !record.is_doubted));
 	store_read_end(txn);
-	return counts;
+	return is_new;
 }
 
 /* A block that is only missing may belong to another tree, such as that of a file that is still
@@ -447,7 +580,7 @@ void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const
 	    is_repeated(&tracker->rechecks, cid, is_certain ? block : NULL))
 		return;
 	if (is_certain) {
-		damage_error("", cid_text(block).s, error);
+		partial_damage_error("", cid_text(block).s, error);
 		recheck_report(tracker, cid, error);
 	} else if (tracker_check_copy(tracker, cid, clock_now_ns(), &check) == 0) {
 		tracker_check_leave(&check);

@@ -5,11 +5,15 @@
  * A recheck heals what it finds. If a block does not arrive, or healing takes long, it records the
  * damage (verified.h) and ends. The copy then stops counting, and the tracker retries its pin.
  *
+ * A version that is kept only for the history gets no attempts, so once it is in doubt, its
+ * recheck reads all that it can, and stores a survey (partial.h).
+ *
  * Call the functions on the loop's thread.
  */
 #pragma once
 
 #include "cluster/tracker/copy_check.h"
+#include "cluster/tracker/keep.h"
 
 /* The largest number of copies that wait for a check on request. */
 #define RECHECK_REQUESTS_MAX 1024
@@ -17,7 +21,8 @@
 enum recheck_result {
 	RECHECK_WHOLE,
 	RECHECK_DAMAGED,
-	RECHECK_UNSAVED, /* The store has refused the result. */
+	RECHECK_SAME_HOLES, /* The partial copy of a pin lacks exactly what the store says. */
+	RECHECK_UNSAVED,    /* The store has refused the result. */
 	RECHECK_ABORTED, /* The check was cancelled or has failed, and says nothing about the copy.
 			  */
 };
@@ -36,7 +41,8 @@ struct recheck {
 	/* private */
 	struct list link; /* in tracker_rechecks.running */
 	bool is_version;
-	unsigned fetching_s; /* for how long it has been fetching without a break */
+	struct check_record record; /* at the start */
+	unsigned fetching_s;        /* for how long it has been fetching without a break */
 };
 
 struct tracker_rechecks {
@@ -58,6 +64,19 @@ void recheck_init(struct tracker *tracker);
  * The owner can then adapt recheck->check. Only the CID and the depth of @pin must be set. */
 void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struct recheck *recheck,
 		     const struct pin *pin, int64_t since_ns);
+
+/* Does the same for the version @cid of the history, which keep_next has found at @place, coming
+ * from the place @before. */
+void recheck_prepare_history(struct tracker *tracker, const struct store_txn *txn,
+			     struct recheck *recheck, const struct cid *cid,
+			     const struct keep_place *before, const struct keep_place *place,
+			     int64_t since_ns);
+
+/* Returns whether the check of the version @cid of the history has to wait for other work on it. */
+bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid);
+
+/* Returns whether a check may be pinning the root @cid. */
+bool recheck_is_pinning(const struct tracker *tracker, const struct cid *cid);
 
 /* Starts a prepared check. */
 void recheck_start(struct tracker *tracker, struct recheck *recheck);

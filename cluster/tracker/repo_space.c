@@ -30,6 +30,8 @@
 #define WAKE_SHARE 20
 #define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
 #define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
+/* Kubo's words for a pinned block that a collection cannot read. Source: Kubo, gc/gc.go. */
+#define KUBO_GC_HOLE "could not retrieve links for"
 
 void repo_space_init(struct tracker *tracker)
 {
@@ -47,6 +49,7 @@ void repo_space_stop(struct tracker *tracker)
 void repo_space_deinit(struct tracker *tracker)
 {
 	buf_deinit(&tracker->space.gc.keys);
+	block_marks_deinit(&tracker->space.gc.met_holes);
 }
 
 /* ---- measuring: any thread ---- */
@@ -146,11 +149,6 @@ bool tracker_is_collecting(struct tracker *tracker)
 	return is_collecting;
 }
 
-void tracker_delay_gc(struct tracker *tracker, bool delays)
-{
-	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
-}
-
 void repo_space_problems(struct tracker *tracker, struct problems *problems)
 {
 	const struct repo_gc *gc = &tracker->space.gc;
@@ -209,6 +207,16 @@ static int write_gc_entry(struct buf *out, const char *key, const char *error)
 	return r < 0 ? r : buf_byte(out, '}');
 }
 
+/* Returns whether @error is new. A hole in another program's pin must not cause scrub after scrub.
+ */
+static bool remember_hole(struct repo_gc *gc, const char *error)
+{
+	const struct block_key key = block_key_of((const uint8_t *)error, strlen(error));
+
+	return !block_marks_get(&gc->met_holes, &key) &&
+	       block_marks_add(&gc->met_holes, &key, 1) == 0;
+}
+
 static void on_gc_entry(void *arg, const char *key, const char *error)
 {
 	struct tracker *tracker = arg;
@@ -221,6 +229,8 @@ static void on_gc_entry(void *arg, const char *key, const char *error)
 	if (error && space->gc.failure.code == 0)
 		err_set(&space->gc.failure, -EREMOTEIO, "%s", error);
 	pthread_mutex_unlock(&tracker->lock);
+	if (error && space->gc.knows_all_holes && strstr(error, KUBO_GC_HOLE))
+		space->gc.has_new_hole |= remember_hole(&space->gc, error);
 	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
 		watch->each(watch, key, error);
 }
@@ -302,9 +312,8 @@ int tracker_check_gc(const struct tracker *tracker, struct err *e)
 
 static void start_rescue(struct tracker *tracker);
 
-static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+static void on_protected(struct tracker *tracker, int status, const struct err *e)
 {
-	struct tracker *tracker = container_of(rescue, struct tracker, space.gc.rescue);
 	struct repo_gc *gc = &tracker->space.gc;
 	struct err why = *e;
 
@@ -319,6 +328,8 @@ static void on_rescued(struct rescue *rescue, int status, const struct err *e)
 	if (status == 0 && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC &&
 	    tracker_collections_wait(tracker))
 		status = err_set(&why, -ECANCELED, "Kubo has lost pins; see health/problems");
+	if (status == 0 && gc->urgency == FRAMES_LOSE_NOTHING && tracker_holes_delay_gc(tracker))
+		status = err_set(&why, -ECANCELED, "a block is missing; see health/problems");
 	if (status == 0) {
 		status =
 		    kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &gc->call);
@@ -330,12 +341,47 @@ static void on_rescued(struct rescue *rescue, int status, const struct err *e)
 	on_gc_done(tracker, status, &why);
 }
 
+static void on_framed(struct tracker *tracker, int status, const struct err *e)
+{
+	tracker->space.gc.knows_all_holes = tracker->frames.is_complete;
+	on_protected(tracker, status, e);
+}
+
+static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+{
+	struct tracker *tracker = container_of(rescue, struct tracker, space.gc.rescue);
+	const struct tracker_partials *partials = &tracker->partials;
+
+	tracker->space.gc.knows_all_holes = true;
+	if (status == 0 && check_gc_is_safe(tracker, NULL) == 0 &&
+	    (partials->n_copies > 0 || partials->is_outdated))
+		frames_prepare_collection(tracker, tracker->space.gc.urgency, on_framed);
+	else
+		on_protected(tracker, status, e);
+}
+
 static void start_rescue(struct tracker *tracker)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
 	gc->kubo_changes = tracker->monitor.n_changes;
 	rescue_start(tracker, &gc->rescue, gc->occasion, NULL, on_rescued);
+}
+
+/* Returns whether a pin or a user lacks space. */
+static bool has_run_out(struct tracker *tracker)
+{
+	struct room room;
+
+	return tracker->space.was_wanted ||
+	       (repo_space_measure(tracker, &room) && room.guarded && room_for_pins(&room) <= 0);
+}
+
+static enum frames_urgency urgency_of(struct tracker *tracker, enum rescue_occasion occasion)
+{
+	if (has_run_out(tracker))
+		return FRAMES_LOSE_UNCHECKED;
+	return occasion == RESCUE_BEFORE_REQUESTED_GC ? FRAMES_LOSE_HIDDEN : FRAMES_LOSE_NOTHING;
 }
 
 static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e)
@@ -354,6 +400,7 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 	runtime_ref(tracker);
 	space->gc.is_running = true;
 	space->gc.occasion = occasion;
+	space->gc.urgency = urgency_of(tracker, occasion);
 	note_gc_start(tracker);
 	start_rescue(tracker);
 	return 0;
@@ -381,36 +428,9 @@ void tracker_gc_cancel(struct tracker *tracker)
 		return;
 	list_move_all(&space->gc.waiting, &space->gc.watches);
 	rescue_cancel(&space->gc.rescue);
+	frames_cancel(tracker);
 	if (space->gc.call)
 		kubo_cancel(space->gc.call);
-}
-
-/* Appends the keys, the end of their array, and the error. The caller has locked tracker.lock. */
-static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
-{
-	int r = buf_append(out, gc->keys.data, gc->keys.len);
-
-	if (r < 0)
-		return r;
-	if (!gc->error.code)
-		return buf_str(out, "]");
-	r = buf_str(out, "],");
-	return r < 0 ? r : json_write_member(out, "error", gc->error.msg, strlen(gc->error.msg));
-}
-
-/* The result has the form of the reference's "ipfs gc". */
-int tracker_gc_result(struct tracker *tracker, struct buf *out)
-{
-	char self[PEERID_TEXT_MAX];
-	int r;
-
-	peerid_format(&tracker->opt.self, self);
-	pthread_mutex_lock(&tracker->lock);
-	r = buf_printf(out, "{\"peer_map\":{\"%s\":{\"peer\":\"%s\",\"keys\":[", self, self);
-	if (r == 0)
-		r = write_gc_outcome(&tracker->space.gc, out);
-	pthread_mutex_unlock(&tracker->lock);
-	return r < 0 ? r : buf_str(out, "}}}\n");
 }
 
 static bool is_watched(const struct op *op)
@@ -441,7 +461,8 @@ static void collect_if_due(struct tracker *tracker, const struct room *room, boo
 	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
 	    tracker->space.awaits_size || tracker->space.gc.is_running ||
 	    room_collect_ms(room, is_wanted) > clock_mono_ms() || kubo_damage_counts().wrong > 0 ||
-	    would_lose_work(tracker, room))
+	    would_lose_work(tracker, room) ||
+	    (tracker_holes_delay_gc(tracker) && !has_run_out(tracker)))
 		return;
 	log_info("Kubo has %lld MB left for pins: collecting garbage",
 		 room_megabytes(room_for_pins(room)));
@@ -665,6 +686,9 @@ void repo_space_enforce(struct tracker *tracker)
 	int64_t next_ms;
 
 	publish_collecting(tracker);
+	if (tracker->frames.has_unpinned)
+		repo_space_note_unpinned(tracker);
+	tracker->frames.has_unpinned = false;
 	list_each_entry (const struct op, op, &tracker->ops.running, link) {
 		has_watched |= op->room.limit == FETCH_WATCHED && op->state != OP_VERIFYING;
 		has_fetching |= has_fetched(op);

@@ -22,6 +22,7 @@
 
 #include <stdatomic.h>
 
+#include "cluster/tracker/frames.h"
 #include "cluster/tracker/ops.h"
 #include "cluster/tracker/rescue.h"
 #include "cluster/tracker/room.h"
@@ -59,6 +60,10 @@ struct repo_gc {
 	struct rescue rescue;
 	struct kubo_call *call;
 	enum rescue_occasion occasion;
+	enum frames_urgency urgency;
+	bool knows_all_holes;         /* Each partial copy had its frame when the @call began. */
+	struct block_marks met_holes; /* the errors of Kubo about other holes */
+	bool has_new_hole;     /* One of these is new. The scrub resets this when it begins. */
 	uint64_t kubo_changes; /* kubo_monitor.n_changes at the start of the rescue */
 	int64_t began_ms;      /* The monotonic time at which the last collection began. */
 	uint64_t n_ended;      /* The number of collections that have ended. */

@@ -27,9 +27,10 @@ struct rescue_case {
 	struct list link;
 	struct rescue *rescue;
 	struct cid cid;
+	struct cid pin; /* what Kubo should pin: @cid, or its frame */
 	unsigned reasons;
 	enum former_pin former;
-	bool is_direct;
+	bool is_direct, is_partial;
 	bool is_known; /* An earlier rescue has found the loss. */
 	bool has_root;
 	struct kubo_call *call;
@@ -98,6 +99,8 @@ static void on_pinned(void *arg, int status, const struct err *e)
 	struct rescue_case *lost = arg;
 
 	lost->rescue->n_restored += status == 0;
+	if (lost->is_partial)
+		tracker_retry_holes(lost->rescue->tracker);
 	end_case(lost, status, e);
 }
 
@@ -151,6 +154,9 @@ static int write_loss(struct store_txn *txn, struct store_batch *batch)
 	record.is_gone = !lost->has_root;
 	lost->changed = 0;
 	r = checks_put(txn, &lost->cid, &record);
+	if (r == 0)
+		r = lost->has_root ? partial_save_unprotected(txn, &lost->cid)
+				   : holes_del(txn, &lost->cid);
 	if (r < 0)
 		return r;
 	/* A record may never have postponed an unpin, so nothing else would end the new pin. */
@@ -263,7 +269,7 @@ static int begin_case(struct rescue *rescue, const struct rescue_case *facts)
 		return -ENOMEM;
 	*lost = *facts;
 	lost->rescue = rescue;
-	r = kubo_pin_ls_one(rescue->tracker->opt.kubo, &lost->cid,
+	r = kubo_pin_ls_one(rescue->tracker->opt.kubo, &lost->pin,
 			    lost->is_direct ? KUBO_DIRECT : KUBO_RECURSIVE, on_kind, lost,
 			    &lost->call);
 	if (r < 0) {
@@ -368,6 +374,7 @@ static int consider(struct rescue *rescue, const struct store_txn *txn, const st
 {
 	const enum former_pin needed =
 	    rescue->occasion == RESCUE_IN_ROUND ? FORMER_PIN_CERTAIN : FORMER_PIN_POSSIBLE;
+	struct partial_copy copy;
 	struct rescue_case facts;
 
 	if (!cid_defined(cid) || is_listed(rescue, cid) || is_only_elsewhere(rescue, txn) ||
@@ -376,7 +383,14 @@ static int consider(struct rescue *rescue, const struct store_txn *txn, const st
 	facts = (struct rescue_case){ .former = FORMER_PIN_NONE };
 	cid_copy(&facts.cid, cid);
 	read_facts(rescue->tracker, txn, &facts);
-	if (facts.former < needed || tracker_unpinning(rescue->tracker, cid))
+	facts.is_partial = !facts.is_direct && partial_read(txn, cid, &copy);
+	cid_copy(&facts.pin, facts.is_partial ? partial_pin(&copy) : cid);
+	if (facts.is_partial && (copy.is_surveyed || copy.has_root_pin))
+		facts.former = facts.reasons & KEEP_AS_COPY ? FORMER_PIN_CERTAIN : FORMER_PIN_NONE;
+	else if (facts.is_partial && !copy.has_root)
+		facts.former = FORMER_PIN_POSSIBLE;
+	if (facts.former < needed || is_listed(rescue, &facts.pin) ||
+	    frames_has(&rescue->tracker->frames, cid) || tracker_unpinning(rescue->tracker, cid))
 		return 0;
 	return begin_case(rescue, &facts);
 }

@@ -15,6 +15,8 @@
  *     collection considers such a CID, and pins it if all blocks are there. The same applies to
  *     a version that was gone.
  *
+ * If Kubo has lost the frame of a partial copy (frames.h), the root gets the pin instead.
+ *
  * Invariant: no attempt to pin or unpin a CID begins while a rescue works on it.
  *
  * Kubo's pins are in a Bloom filter (bloom.h). Among a million pins that Kubo still has, each

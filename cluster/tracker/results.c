@@ -45,11 +45,15 @@ static int save_error(struct store_txn *txn, struct op *op, const struct status_
 				  .attempts = old->attempts + 1,
 				  .error = op->error,
 				  .error_len = strlen(op->error) };
+	int r;
 
 	if (old->status != STATUS_PIN_QUEUED && old->status != STATUS_PIN_ERROR)
 		return 0;
 	row.retry_s = clock_now_s() + pin_state_retry_delay_s(op->tracker, row.attempts);
-	return put_state(txn, op, old, &row);
+	r = put_state(txn, op, old, &row);
+	return r == 0 && op->holes.is_repeated
+		   ? pin_state_requeue(txn, op->tracker, op->serial, true)
+		   : r;
 }
 
 /* Queues a pin that did not fail: its content was found and it waits for a slot, so it goes first;
@@ -127,7 +131,7 @@ static bool has_stale_base(const struct store_txn *txn, const struct op *op)
 {
 	struct check_record record;
 
-	return op->is_verified && cid_defined(&op->check.base.cid) &&
+	return (op->is_verified || op->holes.is_surveyed) && cid_defined(&op->check.base.cid) &&
 	       checks_get(txn, &op->check.base.cid, &record) == 0 && record.damaged_ns != 0 &&
 	       record.damaged_ns != op->check.base.damaged_ns;
 }
@@ -137,14 +141,18 @@ static bool has_stale_base(const struct store_txn *txn, const struct op *op)
 static int save_record(struct store_txn *txn, struct op *op)
 {
 	struct check_record record;
-	const int r = op->has_lost_base ? verified_doubt(txn, &op->check.base.cid) : 0;
+	int r = op->has_lost_base ? verified_doubt(txn, &op->check.base.cid) : 0;
 
+	if (r == 0 && op->has_lost_base)
+		r = partial_save_unprotected(txn, &op->check.base.cid);
 	if (r < 0 || op->result == STATUS_REMOTE || op->result == STATUS_SHARDED)
 		return r;
 	checks_get(txn, &op->cid, &record);
-	if (op->result == STATUS_PINNED && !op->is_obsolete &&
-	    (record.damaged_ns != op->damaged_ns || has_stale_base(txn, op)))
+	if ((op->result == STATUS_PINNED || op->holes.is_surveyed) && !op->is_obsolete &&
+	    (record.damaged_ns != op->damaged_ns || has_stale_base(txn, op))) {
 		op->result = STATUS_PIN_QUEUED;
+		op->error[0] = '\0';
+	}
 	if (op->result != STATUS_PINNED || op->is_obsolete) {
 		if (!op->has_tried_pin && !op->is_unsynced && record.is_provisional == op->owns_pin)
 			return 0;
@@ -162,6 +170,30 @@ static int save_record(struct store_txn *txn, struct op *op)
 		return 0;
 	}
 	return checks_put(txn, &op->cid, &record);
+}
+
+/* Updates the holes of the copy, after save_record. */
+static int save_holes(struct store_txn *txn, struct op *op)
+{
+	const struct partial_findings findings = {
+		.cid = &op->cid,
+		.result = &op->check.result,
+		.checked = op->check.checked,
+		.is_version = op->folder != 0,
+		.was_whole = op->holes.was_whole,
+		.is_surveyed = op->holes.is_surveyed,
+		.has_root_pin = !op->is_unpinned && !op->check.is_framed,
+	};
+	int r;
+
+	if (op->is_obsolete)
+		return 0;
+	if (op->result == STATUS_PINNED)
+		return partial_save_whole(txn, &op->cid, &op->holes.change);
+	r = op->is_unpinned ? partial_save_unprotected(txn, &op->cid) : 0;
+	if (r < 0 || op->result != STATUS_PIN_ERROR || !op->holes.has_findings)
+		return r;
+	return partial_save(txn, &findings, &op->holes.change);
 }
 
 static int save_pin(struct store_txn *txn, struct op *op, struct pin *pin)
@@ -186,7 +218,7 @@ static int save_handover(struct store_txn *txn, const struct op *op)
 		return r == -ENOENT ? 0 : r;
 	/* Kubo has neither the pin nor all of the content, so there is no copy to keep. */
 	if (op->result == STATUS_PIN_ERROR && op->has_tried_pin && op->not_found &&
-	    op->interrupt != INTERRUPT_PREEMPT)
+	    op->interrupt != INTERRUPT_PREEMPT && !op->was_listed)
 		return tracker_release(txn, op->serial, &op->cid, false);
 	return pin_state_record_check(txn, op->serial, &old, op->result, op->error);
 }
@@ -220,8 +252,9 @@ static int save_postponed(struct store_txn *txn, struct op *op)
 static int save_unpin(struct store_txn *txn, struct op *op, struct pin *pin)
 {
 	struct unpin_row row;
-	int r = op->result == STATUS_UNPINNED && !want_is_here(op->want) ? checks_del(txn, &op->cid)
-									 : 0;
+	int r = op->result == STATUS_UNPINNED && !want_is_here(op->want)
+		    ? pin_state_forget_copy(txn, &op->cid)
+		    : 0;
 
 	if (r < 0)
 		return r;
@@ -244,6 +277,19 @@ static int save_unpin(struct store_txn *txn, struct op *op, struct pin *pin)
 	return r < 0 ? r : requeue_pin(txn, op, pin);
 }
 
+static int save_attempt(struct store_txn *txn, struct op *op, struct pin *pin)
+{
+	int r = save_record(txn, op);
+
+	if (r == 0)
+		r = save_holes(txn, op);
+	if (r == 0)
+		r = op->kind == OP_HANDOVER ? save_handover(txn, op) : save_pin(txn, op, pin);
+	if (r == 0 && op->result == STATUS_PIN_ERROR)
+		r = holes_review(txn, &op->cid);
+	return r < 0 ? r : 0;
+}
+
 static int save_group(struct store_txn *txn, struct store_batch *batch)
 {
 	struct result_group *group = container_of(batch, struct result_group, save.batch);
@@ -253,11 +299,8 @@ static int save_group(struct store_txn *txn, struct store_batch *batch)
 	pin_init(&pin);
 	list_each_entry (struct op, op, &group->ops, link) {
 		op->is_stored = false;
-		r = op->kind == OP_PIN || op->kind == OP_HANDOVER ? save_record(txn, op) : 0;
-		if (r < 0)
-			break;
-		if (op->kind == OP_HANDOVER)
-			r = save_handover(txn, op);
+		if (op->kind == OP_PIN || op->kind == OP_HANDOVER)
+			r = save_attempt(txn, op, &pin);
 		else if (op->is_postponed)
 			r = save_postponed(txn, op);
 		else if (op->kind == OP_UNPIN)
@@ -309,7 +352,8 @@ static void fail_unsynced(struct result_group *group)
 {
 	list_each_entry (struct op, op, &group->ops, link) {
 		op->result = STATUS_PIN_ERROR;
-		op->is_unsynced = true;
+		op->is_unsynced = !op->holes.is_surveyed;
+		op->holes.is_surveyed = false;
 		op->not_found = false;
 		snprintf(op->error, sizeof(op->error), "%s", group->save.sync_error.msg);
 	}
@@ -404,11 +448,8 @@ static void on_committed(struct store_batch *batch, int status)
 	list_each_entry_safe (struct op, op, &group->ops, link) {
 		bool unpin = op->kind == OP_UNPIN;
 
-		if (op->result == STATUS_PINNED)
-			damage_remove(tracker, &op->cid);
-		else if ((op->result == STATUS_UNPINNED && !op->is_postponed) ||
-			 (op->result == STATUS_REMOTE && !op->is_obsolete))
-			damage_abandon(tracker, &op->cid);
+		if (op->holes.has_findings || op->holes.change != 0)
+			partial_note_saved(tracker, op->holes.change);
 		op_move(op, OP_DONE); /* The event's callback must not see it as in progress. */
 		/* The state of a CID that is in the pinset again is that of its pin. */
 		if (op->is_stored && !tracker->closing &&
@@ -440,8 +481,9 @@ void results_commit(struct tracker *tracker)
 	struct tracker_results *results = &tracker->results;
 
 	list_each_entry_safe (struct op, op, &tracker->ops.finished, link) {
-		struct result_group *group =
-		    op->result == STATUS_PINNED ? &results->pinned : &results->others;
+		struct result_group *group = op->result == STATUS_PINNED || op->holes.is_surveyed
+						 ? &results->pinned
+						 : &results->others;
 
 		if (group->busy)
 			continue;

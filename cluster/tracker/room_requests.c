@@ -1,10 +1,11 @@
-/* Implements the functions tracker_room_* of tracker.h, through which other layers ask for space in
- * Kubo. repo_space.c does the work. */
+/* Implements the functions of tracker.h through which other layers ask for space in Kubo, and about
+ * its collections. repo_space.c does the work. */
 #include <errno.h>
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "util/clock.h"
+#include "util/json_write.h"
 
 #define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
 #define PATIENCE_MS 10000  /* Users wait for this time for a collection to begin. */
@@ -159,4 +160,39 @@ uint64_t tracker_room_floor(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 	return shares_disk && repo_space_measure(tracker, &room) && room.guarded ? room_floor(&room)
 										 : 0;
+}
+
+/* ---- garbage collections: any thread ---- */
+
+void tracker_delay_gc(struct tracker *tracker, bool delays)
+{
+	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
+}
+
+/* Appends the keys, the end of their array, and the error. The caller has locked tracker.lock. */
+static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
+{
+	int r = buf_append(out, gc->keys.data, gc->keys.len);
+
+	if (r < 0)
+		return r;
+	if (!gc->error.code)
+		return buf_str(out, "]");
+	r = buf_str(out, "],");
+	return r < 0 ? r : json_write_member(out, "error", gc->error.msg, strlen(gc->error.msg));
+}
+
+/* The result has the form of the reference's "ipfs gc". */
+int tracker_gc_result(struct tracker *tracker, struct buf *out)
+{
+	char self[PEERID_TEXT_MAX];
+	int r;
+
+	peerid_format(&tracker->opt.self, self);
+	pthread_mutex_lock(&tracker->lock);
+	r = buf_printf(out, "{\"peer_map\":{\"%s\":{\"peer\":\"%s\",\"keys\":[", self, self);
+	if (r == 0)
+		r = write_gc_outcome(&tracker->space.gc, out);
+	pthread_mutex_unlock(&tracker->lock);
+	return r < 0 ? r : buf_str(out, "}}}\n");
 }

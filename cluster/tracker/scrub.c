@@ -159,6 +159,8 @@ static void on_state_written(struct store_batch *batch, int status)
 	if (saved->backdates && saved->state.began_ns == scrub->state.began_ns) {
 		scrub->is_backdating &= status == 0 && saved->has_more;
 		scrub->backdated = saved->to;
+		if (!scrub->is_backdating && saved->tracker->partials.n_copies > 0)
+			tracker_round(saved->tracker); /* Its retries read the partial copies. */
 	}
 	scrub->n_saving--;
 	work(saved->tracker);
@@ -324,28 +326,11 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 	return SEARCH_FOUND;
 }
 
-/* Sets tracker->pin to the pin of the record at scrub.passed. The record before it is the likeliest
- * base. */
-static int describe_record(struct tracker *tracker, const struct store_txn *txn)
-{
-	const struct scrub *scrub = &tracker->scrub;
-	struct version_record record;
-	int r = records_get(txn, &scrub->passed.record, &record);
-
-	if (r == 0)
-		r = record_decode(&record, &tracker->pin);
-	if (r == 0 && record_keys_share_name(&scrub->place.record, &record.key) &&
-	    records_get(txn, &scrub->place.record, &record) == 0)
-		record_cid(&record, &tracker->pin.pin_update);
-	return r;
-}
-
 /* Considers a version that may be kept only for the history. */
 static enum search consider_version(struct tracker *tracker, const struct store_txn *txn,
 				    enum keep_list list, const struct cid *cid)
 {
 	struct scrub *scrub = &tracker->scrub;
-	struct pin *pin = &tracker->pin;
 	struct check_record record;
 
 	checks_get(txn, cid, &record);
@@ -354,12 +339,10 @@ static enum search consider_version(struct tracker *tracker, const struct store_
 	/* A user may have cleaned up Kubo after a reset, which leaves records, but no unpins. */
 	if (list == KEEP_LIST_RECORDS && !records_of_cid(txn, cid).is_postponed)
 		return SEARCH_GOES_ON;
-	if (list != KEEP_LIST_RECORDS || describe_record(tracker, txn) < 0) {
-		pin_reset(pin);
-		cid_copy(&pin->cid, cid);
-		pin->max_depth = PIN_DEPTH_RECURSIVE;
-	}
-	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
+	if (recheck_must_wait(tracker, cid))
+		return SEARCH_WAITS;
+	recheck_prepare_history(tracker, txn, &scrub->recheck, cid, &scrub->place, &scrub->passed,
+				scrub->state.began_ns);
 	return SEARCH_FOUND;
 }
 
@@ -404,8 +387,9 @@ static void start_check(struct tracker *tracker)
 	uint8_t hash[sizeof(state->cid_hash)];
 
 	hash_cid(check->cid, hash);
-	if (memcmp(hash, state->cid_hash, sizeof(hash)) == 0 && state->depth <= WALK_POSITION_MAX &&
-	    state->pin_began_ns >= state->began_ns && state->pin_began_ns <= clock_now_ns()) {
+	if (check->is_scrub && memcmp(hash, state->cid_hash, sizeof(hash)) == 0 &&
+	    state->depth <= WALK_POSITION_MAX && state->pin_began_ns >= state->began_ns &&
+	    state->pin_began_ns <= clock_now_ns()) {
 		check->checked.ns = state->pin_began_ns;
 		check->resume.n = state->depth;
 		memcpy(check->resume.indexes, state->indexes, sizeof(state->indexes));
@@ -604,6 +588,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	scrub->first_new =
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
 	scrub->given_up_code = 0;
+	tracker->space.gc.has_new_hole = false;
 	scrub->is_backdating = true;
 	scrub->backdated = (struct check_place){ { 0 } };
 	scrub->place = (struct keep_place){ .serial = 0 };
@@ -662,7 +647,7 @@ void scrub_tick(struct tracker *tracker)
 	if (!is_running(&scrub->state)) {
 		const int64_t next_ns = due_ns(tracker, &scrub->state);
 
-		if (next_ns != 0 && next_ns <= now)
+		if (next_ns != 0 && (next_ns <= now || tracker->space.gc.has_new_hole))
 			begin(tracker, false);
 		return;
 	}

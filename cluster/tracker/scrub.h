@@ -1,7 +1,8 @@
 /*
- * The scrub hashes all copies of this peer, one at a time (recheck.h), every scrub_interval and on
- * request. It passes over the pinset twice: first for the copies that were never hashed, and then
- * for the others. The versions that have left it come last.
+ * The scrub hashes all copies of this peer, one at a time (recheck.h), every scrub_interval, on
+ * request, and when a collection has met an unknown hole. It passes over the pinset twice: first
+ * for the copies that were never hashed, and then for the others. The versions that have left it
+ * come last.
  *
  * A copy that does not count is left to the attempts to pin it. If one of them was checking it when
  * the scrub began, the scrub waits for its result.

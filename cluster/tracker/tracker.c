@@ -20,7 +20,10 @@ static void on_work(uv_timer_t *timer)
 
 	results_commit(tracker);
 	rescue_continue(tracker);
+	partial_summarize(tracker);
+	frames_continue(tracker);
 	queue_start_next(tracker);
+	mending_continue(tracker);
 	results_commit(tracker); /* pins that ended without a call to Kubo */
 }
 
@@ -50,11 +53,13 @@ void tracker_tick(struct tracker *tracker)
 {
 	kubo_monitor_probe_lock(tracker, tracker->space.gc.is_running);
 	lost_pins_tick(tracker);
+	partial_tick(tracker);
 	repo_space_enforce(tracker);
-	attempt_supply_empty_block(tracker);
+	sources_supply_empty_block(tracker);
 	interrupt_stalled_pins(tracker);
 	command_watch_poll(tracker);
 	disk_check_tick(tracker);
+	mending_tick(tracker);
 	recheck_tick(tracker);
 	scrub_tick(tracker);
 	queue_tick(tracker);
@@ -70,6 +75,7 @@ static void on_tick(uv_timer_t *timer)
 
 static void on_recover(uv_timer_t *timer)
 {
+	partial_request_review(timer->data);
 	round_request_periodic(timer->data);
 }
 
@@ -82,6 +88,7 @@ static void on_kubo_available(struct tracker *tracker)
 	disk_check_note_version(tracker);
 	disk_check_watch(tracker);
 	repo_space_locate(tracker);
+	partial_request_review(tracker);
 	tracker_round(tracker);
 	runtime_schedule(tracker);
 }
@@ -89,6 +96,7 @@ static void on_kubo_available(struct tracker *tracker)
 static void on_kubo_path(struct tracker *tracker)
 {
 	repo_space_locate(tracker);
+	partial_request_review(tracker);
 	disk_check_watch(tracker);
 	results_start_sync(tracker);
 }
@@ -108,6 +116,8 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 
 	if (op && op_is_running(op))
 		op_cancel(op);
+	/* A version may stay for the history, and still need the check that it was queued for. */
+	tracker->partials.history_is_due |= tracker->partials.n_copies > 0;
 	runtime_schedule(tracker);
 	runtime_publish(tracker, cid, 0, refusal ? STATUS_UNPIN_ERROR : STATUS_UNPIN_QUEUED,
 			refusal);
@@ -155,7 +165,7 @@ static void on_last_reference(struct tracker *tracker)
 	void *arg = tracker->closed_arg;
 
 	ops_deinit(tracker);
-	damage_deinit(tracker);
+	partial_deinit(tracker);
 	round_deinit(tracker);
 	repo_space_deinit(tracker);
 	queue_deinit(tracker);
@@ -185,14 +195,13 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	keep_init(tracker, info.next_serial);
 	ops_init(tracker);
 	results_init(tracker);
-	damage_init(tracker);
 	disk_check_init(tracker);
 	rescue_init(tracker);
 	round_init(tracker, info.generation);
 	repo_space_init(tracker);
 	recheck_init(tracker);
 	scrub_init(tracker);
-	attempt_init(tracker);
+	sources_init(tracker);
 	queue_init(tracker);
 
 	runtime_open_timer(tracker, &tracker->tick.timer);
@@ -213,7 +222,10 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	tracker->closing = true;
 	tracker->closed = closed;
 	tracker->closed_arg = arg;
-	attempt_stop_all(tracker);
+	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
+		op_cancel(op);
+	sources_stop(tracker);
+	frames_cancel(tracker);
 	scrub_stop(tracker);
 	recheck_cancel(tracker, NULL);
 	round_stop(tracker);
@@ -222,6 +234,7 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	disk_check_stop(tracker);
 	repo_space_stop(tracker);
 	rescue_continue(tracker);
+	frames_continue(tracker);
 	runtime_close_timer(&tracker->runtime.work);
 	pace_timer_stop(&tracker->tick);
 	runtime_close_timer(&tracker->tick.timer);

@@ -11,19 +11,22 @@
  *   keep.c           why Kubo must still pin a CID
  *   ops.c            the operations in progress: their states, and how many may run
  *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
- *   damage.c         the copies that have bad blocks
+ *   partial.c        the copies that have holes
  *   verified.c       which copies count without a check, and which can be the base of a walk
  *   results.c        syncs Kubo's disk, and commits the results of operations to the store
  *   lost_pins.c      remembers that Kubo's list of pins was lost
  *   rescue.c         restores the pins of all that is kept
  *   round.c          compares the whole pinset with Kubo
+ *   frames.c         protects the blocks around holes, so that collections work
  *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
  *   room_requests.c  answers those who ask for space
  *   copy_check.c     hashes and heals one copy
  *   recheck.c        checks copies that count already
  *   scrub.c          checks all copies, again and again
+ *   sources.c        helps Kubo to find content
  *   attempt.c        makes the calls to Kubo for one operation
  *   queue.c          chooses the next operations, and queues retries
+ *   mending.c        asks the members for holes, and retries partial copies
  *   disk_check.c     heals single blocks, and finds out when a failed sync is over
  *   command_watch.c  notices pins that other programs remove from Kubo
  *   tracker.c        starts and closes these parts, and passes events to them
@@ -44,9 +47,10 @@
  *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
  *              pin is allocated to this peer, or as a handover copy
  *   check      hashing the blocks of a copy. For a handover copy, and as OP_CHECK, the word also
- * means asking Kubo whether it has the pin base       a complete copy, whose blocks a fetch or a
- * check of a similar one skips origins    the addresses, listed in a pin, of IPFS nodes that have
- * its content
+ *              means asking Kubo whether it has the pin
+ *   survey     a check that has reached its end, and has found holes (store/holes.h)
+ *   base       a checked copy, whose blocks a fetch or a check of a similar one skips
+ *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
  *
  * Invariants, which are true between two callbacks of the loop:
  *   1. Each operation is in the list that belongs to its state, and each uncommitted result is
@@ -66,7 +70,8 @@
  *      check (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
  *  11. No unpin of a kept CID begins in Kubo, apart from the exceptions in keep.h.
- *  12. The tracker lets Kubo collect garbage only right after a successful rescue (rescue.h).
+ *  12. The tracker lets Kubo collect garbage only right after a successful rescue (rescue.h),
+ *      and a check of the frames (frames.h).
  */
 #pragma once
 
@@ -90,6 +95,7 @@
  * take minutes. */
 #define TRACKER_CONNECTS_MAX 64
 
+struct block_marks;
 struct bloom;
 struct pace;
 struct path;
@@ -142,7 +148,7 @@ struct tracker_events {
 	bool (*is_private)(void *arg);
 	/* Asks the members @question, and returns true. It never calls question->done itself. */
 	bool (*ask_for_blocks)(void *arg, struct block_question *question);
-	/* Reports that a partial copy (store/holes.h) is new, has other holes, or is gone. */
+	/* Reports that a partial copy (store/holes.h) is new, has other holes, or is healed. */
 	void (*holes_changed)(void *arg);
 	void *arg;
 };
@@ -280,7 +286,8 @@ void tracker_transfer_total(struct tracker *tracker, struct tracker_transfer *re
 /* A request for a check. The caller embeds it, and keeps it valid until @done is called, or until
  * it has called tracker_check_leave. */
 struct tracker_check {
-	/* Reports whether the copy is whole. It never runs inside tracker_check_copy. */
+	/* Reports whether the copy is whole, apart from its known holes. It never runs inside
+	 * tracker_check_copy. */
 	void (*done)(struct tracker_check *check, bool is_whole);
 	struct list link; /* private */
 };
@@ -290,7 +297,7 @@ struct tracker_check {
  * With 0, any copy that counts suffices. Returns:
  *   - 1 if that is so already;
  *   - 0 if a check is running or queued, which calls check->done;
- *   - -ENOENT if the pin does not have the status `pinned`;
+ *   - -ENOENT if the pin has neither the status `pinned` nor a usable copy (store/holes.h);
  *   - -EAGAIN if Kubo is unavailable, or too many checks wait; or an error of the store.
  */
 int tracker_check_copy(struct tracker *tracker, const struct cid *cid, int64_t since_ns,
@@ -309,8 +316,14 @@ typedef int (*tracker_damage_fn)(void *arg, const struct cid *cid, const char *b
 				 const char *path);
 
 /* Calls @each for the bad blocks of all damaged copies, and returns its last result. Any thread may
- * call it. The tracker is locked meanwhile, so @each must not call it. */
+ * call it. */
 int tracker_each_damage(struct tracker *tracker, tracker_damage_fn each, void *arg);
+
+/* Adds the @marks that a walk needs with the partial copy @cid as its base, and the @holes of that
+ * copy. Either may be NULL. Returns 0, -ENOENT unless the copy is surveyed, or another -errno. Any
+ * thread may call it. */
+int tracker_read_marks(const struct store_txn *txn, const struct cid *cid,
+		       struct block_marks *marks, struct block_marks *holes);
 
 /* The state of the scrub. Times are Unix times, and 0 means never. */
 struct tracker_scrub {
@@ -560,6 +573,10 @@ int tracker_check_gc(const struct tracker *tracker, struct err *e);
 /* Returns whether automatic collections wait, because Kubo has lost pins. Unpinning
  * then frees no space. Any thread may call it. */
 bool tracker_collections_wait(const struct tracker *tracker);
+
+/* Returns whether automatic collections wait until room runs out, because a hole hides blocks
+ * (partial.h). Any thread may call it. */
+bool tracker_holes_delay_gc(const struct tracker *tracker);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */
 void tracker_gc_cancel(struct tracker *tracker);

@@ -14,12 +14,14 @@
 
 #include "cluster/tracker/attempt.h"
 #include "cluster/tracker/command_watch.h"
-#include "cluster/tracker/damage.h"
 #include "cluster/tracker/disk_check.h"
+#include "cluster/tracker/frames.h"
 #include "cluster/tracker/keep.h"
 #include "cluster/tracker/kubo_monitor.h"
 #include "cluster/tracker/lost_pins.h"
+#include "cluster/tracker/mending.h"
 #include "cluster/tracker/ops.h"
+#include "cluster/tracker/partial.h"
 #include "cluster/tracker/queue.h"
 #include "cluster/tracker/repo_space.h"
 #include "cluster/tracker/rescue.h"
@@ -27,6 +29,7 @@
 #include "cluster/tracker/round.h"
 #include "cluster/tracker/runtime.h"
 #include "cluster/tracker/scrub.h"
+#include "cluster/tracker/sources.h"
 #include "cluster/tracker/tracker.h"
 #include "util/pace.h"
 
@@ -48,7 +51,6 @@ struct tracker {
 	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
 	 * lack blocks. scrub.c sets it, and any thread may read it. */
 	atomic_bool doubts_disk;
-	atomic_bool retries_holes; /* see tracker_retry_holes */
 	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
 	 * @lock protects them. */
 	struct tracker_awaited {
@@ -61,16 +63,18 @@ struct tracker {
 	struct tracker_keep keep;
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;
-	struct tracker_damage damage;
+	struct tracker_partials partials;
 	struct tracker_results results;
 	struct lost_pins lost_pins;
 	struct tracker_rescues rescues;
 	struct tracker_rounds rounds;
+	struct tracker_frames frames;
 	struct repo_space space;
 	struct tracker_rechecks rechecks;
 	struct scrub scrub;
-	struct tracker_attempts attempts;
+	struct tracker_sources sources;
 	struct tracker_queue queue;
+	struct tracker_mending mending;
 	struct disk_check disk_check;
 	struct command_watch watch;
 

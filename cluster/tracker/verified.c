@@ -71,9 +71,10 @@ bool verified_is_overtaken(const struct tracker *tracker, struct check_time time
 	return time.scrub_ns != tracker->scrub.state.began_ns;
 }
 
-bool verified_has_marks(const struct tracker *tracker, const struct damaged_copy *copy)
+bool verified_has_survey(const struct tracker *tracker, const struct store_txn *txn,
+			 const struct partial_copy *copy)
 {
-	return copy->result.has_marks && !verified_is_overtaken(tracker, copy->checked);
+	return holes_are_current(txn, copy) && !verified_is_overtaken(tracker, copy->checked);
 }
 
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time)
@@ -177,6 +178,7 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 {
 	struct check_record record;
 	struct status_row status;
+	struct partial_copy copy;
 	struct pin_row row;
 	uint64_t serial;
 	int r = pinset_find(txn, cid, &row);
@@ -194,10 +196,37 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 	if (r < 0) /* The version has left the pinset. */
 		return checks_put(txn, cid, &record);
 	r = checks_put(txn, cid, &record);
+	if (r == 0 && status.status == STATUS_PIN_ERROR && partial_read(txn, cid, &copy))
+		return pin_state_retry(txn, tracker, serial);
 	if (r < 0 || status.status != STATUS_PINNED)
 		return r < 0 ? r : pin_state_mark_unchecked(txn, serial);
 	r = error ? fail_pin(txn, serial, error) : pin_state_requeue(txn, tracker, serial, false);
 	return r < 0 ? r : buf_append(changed, &serial, sizeof(serial));
+}
+
+int verified_distrust_survey(struct store_txn *txn, struct tracker *tracker, const struct cid *cid)
+{
+	struct buf changed = BUF_INIT(0);
+	const int r = suspend_copy(txn, tracker, cid, NULL, &changed);
+
+	buf_deinit(&changed);
+	return r;
+}
+
+/* Suspends the versions of @folder that are kept only for their records. */
+static int suspend_records(struct store_txn *txn, struct tracker *tracker, const char *folder,
+			   struct buf *changed)
+{
+	struct version_record record = { .size = 0 };
+	struct cid cid;
+	int r = 0;
+
+	while (r == 0 && (r = records_next(txn, folder, &record.key, &record)) == 0) {
+		record_cid(&record, &cid);
+		if (!(keep_stored_reasons(tracker, txn, &cid) & KEEP_FOR_PINSET))
+			r = suspend_copy(txn, tracker, &cid, NULL, changed);
+	}
+	return r;
 }
 
 static bool has_versions(const struct history *history)
@@ -221,10 +250,12 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, NULL);
 	is_last_version = r == -ENOENT && notes_find_last_version(txn, cid, &note) == 0;
-	if (is_last_version)
+	if (!is_last_version)
+		note.folder[0] = '\0';
+	if (r == 0 && pin.name.n > 0)
+		name_folder(pin.name.p, pin.name.n, note.folder);
+	if (note.folder[0])
 		history_read(txn, note.folder, &history);
-	else if (r == 0 && pin.name.n > 0)
-		history_read_name(txn, pin.name.p, pin.name.n, &history);
 	r = suspend_copy(txn, tracker, cid, error, changed);
 	if (!is_last_version && !has_versions(&history))
 		history.n = 0;
@@ -235,6 +266,8 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 		if (!cid_equal(&other, cid))
 			r = suspend_copy(txn, tracker, &other, NULL, changed);
 	}
+	if (r == 0 && history.n > 0)
+		r = suspend_records(txn, tracker, note.folder, changed);
 	history_deinit(&history);
 	pin_deinit(&pin);
 	return r == -ENOENT ? 0 : r;
@@ -250,30 +283,33 @@ static bool is_being_unpinned(const struct tracker *tracker, const struct cid *c
 	return false;
 }
 
-/* Makes @cid the base and returns true, if its copy qualifies. @counts says whether it would count
- * without a record. */
-static bool try_base(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid,
-		     bool counts, int64_t since_ns, struct walk_base *ret)
+/* Makes @cid the base of @pin and returns true, if its copy qualifies. @counts says whether it
+ * would count without a record. A survey from before the last scrub serves only a new copy, which
+ * then need not wait until the whole folder has been read again. */
+static bool try_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
+		     const struct cid *cid, bool counts, int64_t since_ns, struct walk_base *ret)
 {
-	const struct damaged_copy *damaged = damage_find(tracker, cid);
 	struct check_record record;
+	struct partial_copy copy, own;
 	const int r = checks_get(txn, cid, &record);
-	const int64_t damaged_ns = record.damaged_ns;
+	const bool is_partial = partial_read(txn, cid, &copy);
 
-	if (record.damaged_ns > since_ns)
-		since_ns = record.damaged_ns;
-	if (damaged)
-		record =
-		    (struct check_record){ .checked_ns = damaged->checked.ns,
-					   .is_doubted = !verified_has_marks(tracker, damaged) };
-	else if (r < 0 && (r != -ENOENT || !counts))
+	if (is_partial) {
+		record.checked_ns = copy.checked.ns;
+		record.is_doubted = !verified_has_survey(tracker, txn, &copy) &&
+				    (!holes_are_current(txn, &copy) || since_ns != 0 ||
+				     partial_read(txn, &pin->cid, &own));
+		record.is_doubted |= !copy.has_root && !cid_equal(cid, &pin->cid);
+	} else if (r < 0 && (r != -ENOENT || !counts)) {
 		return false;
+	}
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))
 		return false;
 	cid_copy(&ret->cid, cid);
-	ret->checked = verified_time(tracker, record.checked_ns);
-	ret->damaged_ns = damaged_ns;
-	ret->is_damaged = damaged != NULL;
+	cid_copy(&ret->pin, is_partial ? partial_pin(&copy) : cid);
+	ret->checked = is_partial ? copy.checked : verified_time(tracker, record.checked_ns);
+	ret->damaged_ns = record.damaged_ns;
+	ret->is_partial = is_partial;
 	return true;
 }
 
@@ -321,7 +357,7 @@ static void find_nearest(struct tracker *tracker, const struct store_txn *txn,
 			continue;
 		history_cid(history, entry, &cid);
 		if (!cid_equal(&cid, &pin->cid) &&
-		    try_base(tracker, txn, &cid, counts, since_ns, ret))
+		    try_base(tracker, txn, pin, &cid, counts, since_ns, ret))
 			nearest = distance;
 	}
 }
@@ -345,22 +381,23 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 	const bool has_update = cid_defined(update) && !cid_equal(update, &pin->cid);
 	const bool has_history = pin->name.n > 0 && verified_is_version(pin);
 	struct history history = { .n = 0 };
+	struct partial_copy copy;
 	struct cid cid;
 
 	ret->cid.len = 0;
 	ret->checked = verified_time(tracker, 0);
-	ret->is_damaged = false;
+	ret->is_partial = false;
 	note_damage(txn, &pin->cid, &since_ns);
 	if (has_update) /* After a rename, that version has another name. */
 		note_damage(txn, update, &since_ns);
 	if (pin->max_depth == PIN_DEPTH_DIRECT ||
-	    (damage_find(tracker, &pin->cid) &&
-	     try_base(tracker, txn, &pin->cid, false, since_ns, ret)) ||
+	    (partial_read(txn, &pin->cid, &copy) &&
+	     try_base(tracker, txn, pin, &pin->cid, false, since_ns, ret)) ||
 	    (neighbour && cid_defined(neighbour) &&
-	     try_base(tracker, txn, neighbour, false, since_ns, ret)))
+	     try_base(tracker, txn, pin, neighbour, false, since_ns, ret)))
 		return;
 	if (has_update && (!has_history || has_same_name(txn, pin, update)) &&
-	    try_base(tracker, txn, update, update_counts(txn, pin), since_ns, ret))
+	    try_base(tracker, txn, pin, update, update_counts(txn, pin), since_ns, ret))
 		return;
 	if (has_history && history_read_name(txn, pin->name.p, pin->name.n, &history) == 0) {
 		for (size_t i = 0; i < history.n; i++) {
@@ -368,7 +405,7 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 			note_damage(txn, &cid, &since_ns);
 		}
 		if (!has_update ||
-		    !try_base(tracker, txn, update, update_counts(txn, pin), since_ns, ret))
+		    !try_base(tracker, txn, pin, update, update_counts(txn, pin), since_ns, ret))
 			find_nearest(tracker, txn, pin, &history, since_ns, ret);
 	}
 	history_deinit(&history);

@@ -16,7 +16,7 @@
  */
 #pragma once
 
-#include "cluster/tracker/damage.h"
+#include "cluster/tracker/partial.h"
 #include "cluster/tracker/pin_state.h"
 #include "store/checks.h"
 #include "store/notes.h"
@@ -48,9 +48,10 @@ struct check_time verified_time(const struct tracker *tracker, int64_t ns);
 /* Returns whether a scrub has begun since @time was taken. */
 bool verified_is_overtaken(const struct tracker *tracker, struct check_time time);
 
-/* Returns whether a walk may rely on the marks of @copy, and so skip its other blocks. The scrub
- * leaves a damaged copy to its attempts, so each scrub ends that. */
-bool verified_has_marks(const struct tracker *tracker, const struct damaged_copy *copy);
+/* Returns whether the survey of @copy is up to date. The scrub leaves a partial copy to its
+ * attempts, so each scrub ends that. */
+bool verified_has_survey(const struct tracker *tracker, const struct store_txn *txn,
+			 const struct partial_copy *copy);
 
 /* Returns the value that a record gets for @time. It is before the start of any later scrub. */
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time);
@@ -72,18 +73,22 @@ void verified_expect_pin(struct tracker *tracker, const struct cid *cid);
 int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
 			   const char *error, struct buf *changed);
 
+/* Records that the partial copy @cid has further damage, so that all of it is checked again soon.
+ */
+int verified_distrust_survey(struct store_txn *txn, struct tracker *tracker, const struct cid *cid);
+
 /* The base of a walk. */
 struct walk_base {
 	struct cid cid; /* It is undefined if there is no base. */
 	struct check_time checked;
 	int64_t damaged_ns; /* check_record.damaged_ns at the time of the choice */
-	bool is_damaged;    /* It is a damaged copy, whose marks are in damage.h. */
+	bool is_partial;
+	struct cid pin; /* what Kubo pins for it: @cid, or a frame */
 };
 
 /* Finds the best base for @pin among the copies that were checked at @since_ns or later, or among
  * all that count if @since_ns is 0. The choices are, in this order: the pin itself if it is
- * damaged;
- * @neighbour, another version of its folder, which may be NULL or undefined; the CID in pin_update;
- * and the nearest version with the same name. Kubo may have lost the result. */
+ * partial; @neighbour, another version of its folder, which may be NULL or undefined; the CID in
+ * pin_update; and the nearest version with the same name. Kubo may have lost the result. */
 void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
 			const struct cid *neighbour, int64_t since_ns, struct walk_base *ret);
