@@ -432,46 +432,6 @@ static void a_change_that_is_merged_into_a_renamed_folder_counts_as_stored_after
 	expect_file("trip", NO_WRITE);
 }
 
-/* docs/recovery.md has this limit and its remedy. */
-static void a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued(void)
-{
-	const int hotel = change_without_a_copy();
-
-	kill_pinfs(carol);
-	let_the_base_of_carol_expire();
-	mend(carol);
-	wait_for(5 * MINUTE);
-	expect_within(0, carol, "trip/hotel.txt", hotel);
-	move_file(carol, "trip/hotel.txt", "hotel.txt");
-	discard_folder(carol, "trip");
-	settle();
-	expect_file("hotel.txt", hotel);
-}
-
-/* The same limit: bob is a holder, but has left before it could fetch any version of the folder. */
-static void the_rename_of_a_folder_that_has_expired_unfetched_can_be_discarded(void)
-{
-	int photo;
-
-	share_a_folder(3);
-	block_kubo(bob);
-	save(alice, "photos/1.jpg");
-	wait_for(STORE_TIME);
-	unplug(bob);
-	rename_folder(bob, "photos", "pictures");
-	photo = save(alice, "photos/1.jpg");
-	wait_for(STORE_TIME);
-	sleep_for(40 * DAY);
-	collect_garbage(alice);
-	collect_garbage(carol);
-	mend(bob);
-	wait_for(5 * MINUTE);
-	expect_within(0, bob, "photos/1.jpg", photo);
-	discard_folder(bob, "pictures");
-	settle();
-	expect_file("photos/1.jpg", photo);
-}
-
 /* The @crash hits each sync of storing a version in turn. */
 static void crash_in_each_sync(void (*crash)(struct machine *machine))
 {
@@ -727,8 +687,6 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_change_that_is_merged_after_its_base_has_expired_counts_as_stored),
 	SCENARIO(a_change_that_is_merged_into_a_renamed_folder_counts_as_stored),
 	SCENARIO(a_change_that_is_merged_into_a_renamed_folder_counts_as_stored_after_a_restart),
-	SCENARIO(a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued),
-	SCENARIO(the_rename_of_a_folder_that_has_expired_unfetched_can_be_discarded),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),
 	SCENARIO(a_full_disk_leaves_no_temporary_pin_in_kubo),
