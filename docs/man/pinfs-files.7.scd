@@ -198,6 +198,13 @@ Unstored changes are in a log on this peer, and survive a crash. A stop first
 stores them, for 4 seconds at most. The log of the peer, *pinfs --check* and
 *pinfs --export* name what is left.
 
+Changes outlive the version on which they were made. If that version is gone,
+they move onto the present one, or onto an empty folder. Where others have
+written the same file, the change becomes a conflict copy. So do the changes in
+a subfolder that is lost. A removed subfolder stays if others have changed it. A
+file that was changed in part, and whose other bytes are gone, becomes an
+unfinished draft. *touch* stores it if these bytes return.
+
 If the log of the changes is damaged, the peer starts with what it can read. The
 affected files become unfinished drafts, whose unreadable bytes are zeros.
 _health/problems_ names them, and the folder that has the damaged parts.
@@ -256,7 +263,8 @@ other's change:
 - One writes, removes or renames a file that the other leaves alone. The change
   is kept.
 - Both write different bytes to a file. The file that was stored later normally
-  keeps the name, and the other one becomes a conflict copy.
+  keeps the name, and the other one becomes a conflict copy. Changes that a
+  start finds in the log count as stored when they were made.
 - One writes a file, and the other removes it or its folder. The file stays.
 - One writes a file, and the other renames it. Both names exist afterwards.
 - Both set the mode or the time of a file. The later change wins. If one writes
