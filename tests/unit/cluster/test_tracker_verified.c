@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "store/history.h"
+#include "store/holes.h"
 #include "tests/unit/cluster/versions_fixture.h"
 
 static void restart(struct fix *f)
@@ -209,7 +210,31 @@ VERSIONS_TEST(what_a_check_has_healed_is_synced_and_hashed_again)
 	assert_int_equal(1, fix_count(f, STATUS_PINNED));
 }
 
-VERSIONS_TEST(an_attempt_that_cannot_complete_a_copy_removes_the_pin_that_it_made)
+static void assert_framed(struct fix *f, unsigned i)
+{
+	struct store_txn *txn = store_fix_read(&f->s);
+	const struct cid cid = cid_of(i);
+	struct partial_copy copy;
+
+	assert_int_equal(0, holes_get_copy(txn, &cid, &copy));
+	store_read_end(txn);
+	assert_int_equal(KUBO_RECURSIVE, kubo_fake_kind(f->kubo, &copy.frame));
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, i));
+}
+
+VERSIONS_TEST(an_ordinary_pin_that_cannot_be_completed_is_withdrawn_from_a_foreign_kubo)
+{
+	fix_run(f);
+	fix_set_kubo(f, 9, KUBO_RECURSIVE);
+	fix_damage(f, 1, KUBO_FAKE_LOST);
+	fix_pin(f, 1)->pin_update = cid_of(9);
+	fix_put(f);
+	fix_settle(f, 0);
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_PIN_ROOT));
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+}
+
+VERSIONS_TEST(a_version_that_cannot_be_completed_gets_a_frame_in_place_of_its_pin)
 {
 	uint64_t serial;
 
@@ -219,10 +244,10 @@ VERSIONS_TEST(an_attempt_that_cannot_complete_a_copy_removes_the_pin_that_it_mad
 	fix_settle(f, 0);
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
 	assert_non_null(strstr(f->error, "damaged: a/b: "));
-	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+	assert_framed(f, 1);
 }
 
-VERSIONS_TEST(a_later_attempt_removes_the_pin_of_one_that_was_interrupted)
+VERSIONS_TEST(a_later_attempt_replaces_the_pin_of_one_that_was_interrupted)
 {
 	fix_run(f);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_CHECK, -EREMOTEIO, "too many open files");
@@ -232,7 +257,7 @@ VERSIONS_TEST(a_later_attempt_removes_the_pin_of_one_that_was_interrupted)
 	kubo_fake_fail(f->kubo, KUBO_FAKE_CHECK, 0, NULL);
 	fix_damage(f, 1, KUBO_FAKE_LOST);
 	fix_after(f, 60);
-	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+	assert_framed(f, 1);
 }
 
 static void report_damage(struct fix *f, unsigned i)
@@ -290,13 +315,29 @@ VERSIONS_TEST(a_damaged_copy_stays_in_kubo_and_does_not_count_even_after_a_resta
 	fix_put_version(f, 1, false);
 	restart(f);
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	assert_framed(f, 1);
 	txn = store_fix_read(&f->s);
 	assert_int_equal(0, history_read(txn, "photos", &history));
 	store_read_end(txn);
 	assert_int_equal(HISTORY_PROBABLE,
 			 history.entries[0].copy); /* So it outlasts its expiry. */
 	history_deinit(&history);
+}
+
+VERSIONS_TEST(a_partial_copy_is_a_base_after_a_restart)
+{
+	unsigned before;
+
+	fix_run(f);
+	fix_put_version(f, 1, true);
+	fix_settle(f, 0);
+	fix_damage(f, 1, KUBO_FAKE_LOST);
+	report_damage(f, 1);
+	before = fix_walks(f);
+	restart(f);
+	fix_put_version(f, 2, true);
+	fix_settle(f, 0);
+	assert_checks(f, before, "1-1 2-1");
 }
 
 VERSIONS_TEST(a_healed_block_makes_its_pin_count_at_once_and_only_its_path_is_read)

@@ -126,6 +126,70 @@ TEST_WITH(a_block_that_nobody_has_is_requested_with_doubling_timeouts, setup_rpc
 	assert_int_equal(0, got.result.n_bad + kubo_damage_counts().missing);
 }
 
+TEST_WITH(a_fetch_passes_a_known_hole_without_waiting, setup_rpc, teardown)
+{
+	struct node *root = sample(), *absent = root->children[1]->children[2];
+	struct kubo_walk_options opt = options(KUBO_WALK_FIND, root, NULL);
+	struct block_marks holes = { .n = 0 };
+	struct got got;
+
+	absent->is_bad = true;
+	assert_int_equal(0, block_marks_insert(&holes, &absent->cid));
+	opt.holes = &holes;
+	got = walk_with(opt);
+	block_marks_deinit(&holes);
+	assert_true(got.status == -EIO && got.result.n_bad == 1 && got.result.has_marks);
+	assert_int_equal(root->size - absent->size, got.result.bytes);
+	assert_in_range(got.took_ms, 0, 1000);
+	assert_int_equal(0, kubo_damage_counts().missing);
+}
+
+/* Returns a folder of which nobody has any file but the last. */
+static struct node *nearly_lost_folder(void)
+{
+	struct node *root = leaves(tree_folder, 0, FILES);
+
+	for (size_t i = 0; i < FILES - 1; i++)
+		root->children[i]->is_bad = true;
+	return root;
+}
+
+TEST_WITH(a_fetch_that_expects_holes_waits_only_for_the_first_ones, setup_rpc, teardown)
+{
+	struct kubo_walk_options opt = options(KUBO_WALK_FIND, nearly_lost_folder(), NULL);
+	struct got got;
+
+	opt.expects_holes = true;
+	got = walk_with(opt);
+	assert_true(got.status == -EIO && got.result.has_marks);
+	assert_int_equal(FILES - 1, got.result.n_bad);
+	/* The arrival of the last file renews the patience once. */
+	assert_in_range(got.took_ms, PATIENCE_MS, 3 * PATIENCE_MS);
+}
+
+TEST_WITH(a_fetch_stops_waiting_for_the_blocks_that_its_owner_gives_up, setup_rpc, teardown)
+{
+	const struct node *root = nearly_lost_folder();
+	static struct cid awaited[FILES];
+	struct got got = { 0 };
+
+	requests_fake.allows_many = true;
+	start(&got, options(KUBO_WALK_FIND, root, NULL));
+	while (got.n_done == 0) {
+		struct block_marks denied = { .n = 0 };
+
+		for (size_t i = kubo_walk_list_awaited(got.call, awaited, FILES); i-- > 0;)
+			if (!cid_equal(&awaited[i], &root->children[FILES - 1]->cid))
+				assert_int_equal(0, block_marks_insert(&denied, &awaited[i]));
+		kubo_walk_give_up(got.call, &denied);
+		block_marks_deinit(&denied);
+		assert_true(step());
+	}
+	assert_true(got.status == -EIO && got.result.has_marks);
+	assert_int_equal(FILES - 1, got.result.n_bad);
+	assert_in_range(got.took_ms, 0, 5000);
+}
+
 TEST_WITH(a_check_repeats_its_request_for_a_block_often, setup_rpc, teardown)
 {
 	struct node *root = tree_leaf(1);
@@ -387,7 +451,7 @@ TEST_WITH(a_check_ends_soon_if_no_other_copy_is_reachable, setup_rpc, teardown)
 	got = walk(KUBO_WALK_CHECK, root, NULL);
 	assert_int_equal(-EIO, got.status);
 	assert_int_equal(2 * FILES, got.result.n_bad);
-	assert_int_equal(KUBO_WALK_LISTED_MAX, got.result.n_listed);
+	assert_int_equal(2 * FILES, got.result.n_listed);
 	assert_in_range(got.took_ms, PATIENCE_MS, 2 * PATIENCE_MS);
 }
 
