@@ -11,6 +11,7 @@
  */
 #pragma once
 
+#include <stdatomic.h>
 #include <uv.h>
 
 #include "content/task.h"
@@ -55,6 +56,7 @@ struct block {
 	/* True once a task has waited for other nodes to send the block. False for a block that was
 	 * only requested in advance (read-ahead). */
 	bool is_needed;
+	bool is_hole;       /* Kubo lacks the block, and it is an accepted hole. */
 	bool is_reported;   /* The peer has been told that this search found damage, or stalled. */
 	bool is_read_ahead; /* The block is in the queue blocks.read_ahead. */
 	int status;         /* result of the last fetch: 0 or -errno */
@@ -97,6 +99,12 @@ struct blocks {
 	unsigned n_bulk; /* number of running requests for whole folders (bulk.h) */
 	int64_t down_ms; /* monotonic time at which Kubo was last unreachable; 0 if never */
 	struct err down; /* the error that occurred at @down_ms */
+
+	/* Until this monotonic time, other nodes are not asked for accepted holes, because they
+	 * have just failed to send one. So a folder with many holes costs a program one wait. */
+	int64_t skips_holes_ms;
+	atomic_bool
+	    has_no_holes; /* The store is known to have no partial copy. It needs no lock. */
 };
 
 /* Initializes a zeroed cache. */

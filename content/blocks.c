@@ -11,6 +11,7 @@
 #include "content/task.h"
 #include "content/threads.h"
 #include "ipfs/kubo_damage.h"
+#include "store/holes.h"
 #include "types/cid_block.h"
 #include "types/unixfs_index.h"
 #include "util/clock.h"
@@ -27,6 +28,34 @@
 #define MISSING_MS 60000
 /* A remote search that takes this long has stalled; see name_mark_stalled. */
 #define STALLED_MS 10000
+
+/* ---- holes ---- */
+
+enum block_hole block_hole(struct content *content, const struct cid *cid)
+{
+	struct hole_facts facts;
+	struct store_txn *txn;
+	int r;
+
+	if (atomic_load(&content->blocks.has_no_holes) || store_read(content->store, &txn) < 0)
+		return BLOCK_NO_HOLE;
+	r = holes_find(txn, cid, &facts);
+	store_read_end(txn);
+	if (r < 0)
+		return BLOCK_NO_HOLE;
+	return facts.is_accepted ? BLOCK_ACCEPTED_HOLE : BLOCK_AWAITED_HOLE;
+}
+
+/* Returns whether other nodes are asked for a block that Kubo lacks. Sets block->is_hole. */
+static bool goes_remote(struct block *block)
+{
+	struct cid cid;
+
+	block->is_hole = cid_from_bytes(block->cid, block->cid_len, &cid, NULL) == 0 &&
+			 block_hole(block->content, &cid) == BLOCK_ACCEPTED_HOLE;
+	return block->reach <= BLOCK_SOON &&
+	       !(block->is_hole && clock_mono_ms() < block->content->blocks.skips_holes_ms);
+}
 
 /* ---- requests ---- */
 
@@ -50,8 +79,9 @@ static bool is_kubo_silent(const struct blocks *cache)
 
 static int64_t timeout_of(const struct block *block)
 {
-	return block->remote && block->reach != BLOCK_ANYWHERE ? CONTENT_MOMENT_MS
-							       : CONTENT_TIMEOUT_MS;
+	return block->remote && (block->reach != BLOCK_ANYWHERE || block->is_hole)
+		   ? CONTENT_MOMENT_MS
+		   : CONTENT_TIMEOUT_MS;
 }
 
 /* Records a failed fetch. Also remembers if Kubo is down, or if no other node has the block. */
@@ -73,6 +103,8 @@ static void block_failed(struct block *block, int status, const struct err *e)
 	}
 	if (block->remote && (status == -ENOENT || status == -ETIMEDOUT))
 		block->missing_ms = block->failed_ms;
+	if (block->remote && block->is_hole)
+		cache->skips_holes_ms = block->failed_ms + CONTENT_TIMEOUT_MS;
 	block->content->arrived = true;
 }
 
@@ -118,7 +150,7 @@ static void block_ended(struct block *block, int status, const struct buf *data,
 	content->blocks.running[block->remote]--;
 	if (status == 0) {
 		block_set_data(block, 0, data->data, data->len);
-	} else if (status == -ENOENT && !block->remote && block->reach <= BLOCK_SOON) {
+	} else if (status == -ENOENT && !block->remote && goes_remote(block)) {
 		block->remote = true;
 		block->requested_ms = clock_mono_ms();
 		list_add_tail(&content->blocks.queue[true], &block->queue_link);
@@ -306,7 +338,8 @@ static void begin_search(struct content *content, struct block *block, enum bloc
 {
 	block->state = BLOCK_FETCHING;
 	block->requested_ms = clock_mono_ms();
-	block->in_kubo = block->remote = block->is_needed = block->is_reported = false;
+	block->in_kubo = block->remote = block->is_needed = block->is_reported = block->is_hole =
+	    false;
 	block->reach = reach;
 	search_on_disk(content, block, is_read_ahead);
 }
@@ -333,6 +366,12 @@ static int explain(struct content_task *task, const struct block *block, const s
 		    &task->error, -ETIMEDOUT,
 		    "Kubo does not answer the request for the block %.100s: check whether it hangs",
 		    cid_text(cid).s);
+	if (block->is_hole && (is_late || block->status == -ENOENT))
+		return err_set(&task->error, -EIO,
+			       "the block %.100s is damaged or lost, and no other machine has sent "
+			       "it. health/problems says what brings it back. To replace the file "
+			       "or folder by a backup, first remove it with `rm -r`",
+			       cid_text(cid).s);
 	/* The block was damaged, and no node has sent a good copy. */
 	if (block->state == BLOCK_FAILED && block->reach == BLOCK_ANYWHERE &&
 	    (is_late || block->status == -ENOENT) && kubo_damage_find(cid, &task->error) < 0)
@@ -360,7 +399,7 @@ static bool is_answer(const struct content_task *task, const struct block *block
 /* Returns whether other nodes have not sent the block for STALLED_MS, or have just failed to. */
 static bool is_stalled(const struct content_task *task, const struct block *block)
 {
-	if (!block->remote)
+	if (!block->remote || block->is_hole)
 		return false;
 	if (block->state == BLOCK_FETCHING)
 		return clock_mono_ms() - block->requested_ms >= STALLED_MS;

@@ -53,6 +53,17 @@ int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
  */
 bool block_is_overdue(const struct content_task *task, int64_t wait_ms);
 
+/* What the store knows about a block (store/holes.h). Other nodes get only the short timeout to
+ * send an accepted hole, and the error is then -EIO. */
+enum block_hole {
+	BLOCK_NO_HOLE,
+	BLOCK_AWAITED_HOLE,
+	BLOCK_ACCEPTED_HOLE,
+};
+
+/* Looks @cid up in the store. */
+enum block_hole block_hole(struct content *content, const struct cid *cid);
+
 /* Queues the block to be read from Kubo's files with low priority. It causes no request to Kubo. */
 void block_read_ahead(struct content *content, const struct cid *cid);
 

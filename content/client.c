@@ -10,6 +10,7 @@
 #include "content/blocks.h"
 #include "content/client_call.h"
 #include "content/internal.h"
+#include "content/missing.h"
 #include "content/names.h"
 #include "content/operations.h"
 #include "content/tree.h"
@@ -101,7 +102,8 @@ static int look_up(struct content_task *task, void *arg)
 	struct node *node;
 	int r = tree_lookup(task, &node);
 
-	if (r == 0 && node->attr.provisional && lookup->wait != CLIENT_GUESS)
+	if (r == 0 && node->attr.provisional && lookup->wait != CLIENT_NAME &&
+	    (lookup->wait != CLIENT_GUESS || missing_is_stand_in(node)))
 		r = confirm(task, lookup->wait, &node);
 	if (r != 0)
 		return r;
@@ -111,7 +113,7 @@ static int look_up(struct content_task *task, void *arg)
 	}
 	lookup->found = (struct client_entry){
 		.node = node->number,
-		.mode = node->attr.mode,
+		.mode = missing_is_stand_in(node) ? S_IFREG | 0644 : node->attr.mode,
 		.size = S_ISDIR(node->attr.mode) ? 0 : node->attr.size,
 		.mtime_ns = node->attr.mtime_ns,
 		.is_guess = node->attr.provisional,
@@ -211,7 +213,9 @@ int client_list(struct client *client, const struct client_entry *folder, struct
 	listing.arg = open;
 	r = client_run(client, &listing);
 	/* Only the tasks of this client use the listing, so it needs no lock. */
-	for (uint64_t i = 2; r == 0 && content_entry(open, i, name, &type); i++)
+	for (uint64_t i = 2; (r == 0 || (r == -EIO && open->listing.lacks_shards)) &&
+			     content_entry(open, i, name, &type);
+	     i++)
 		if (add_name(ret, name, type) < 0)
 			r = client_refuse(client, -ENOMEM, "");
 	client_close(client, open);

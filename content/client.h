@@ -63,6 +63,9 @@ enum client_wait {
 	 * and the entry is directly in files/, the lookup normally returns a guess within about a
 	 * second. For other entries, it may instead wait up to 15 seconds and fail. */
 	CLIENT_GUESS,
+	/* Do the same, and also accept an entry whose first block is a hole, as a file. This is for
+	 * removing, renaming or replacing it. */
+	CLIENT_NAME,
 	CLIENT_SOON, /* Wait for about a second, and then fail. */
 	/* Wait for up to 15 seconds, as open(2) does in the mount, and then fail. */
 	CLIENT_EXACT,
@@ -93,7 +96,8 @@ int client_lookup(struct client *client, const struct client_entry *folder, cons
 int client_find(struct client *client, const struct cid *root, const char *path,
 		enum client_wait wait, struct client_entry *ret);
 
-/* Appends the names in @folder to @ret, each NUL-terminated. */
+/* Appends the names in @folder to @ret, each NUL-terminated. If only some blocks of a large folder
+ * are holes, appends the other names, and returns -EIO. */
 int client_list(struct client *client, const struct client_entry *folder, struct buf *ret);
 
 /* Like client_list, but appends only the entries that are in the overlay, which holds the local

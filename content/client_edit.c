@@ -42,7 +42,7 @@ static int find_changeable(struct client *client, const struct client_entry *fol
 	int r = check_writable(client, folder, name);
 
 	if (r == 0)
-		r = client_lookup(client, folder, name, CLIENT_GUESS, ret);
+		r = client_lookup(client, folder, name, CLIENT_NAME, ret);
 	return r == 0 && ret->is_read_only ? client_refuse(client, -EROFS, name) : r;
 }
 
@@ -148,7 +148,7 @@ static int remove_one(struct client *client, uint64_t folder, const char *name, 
  * because they are removed together with their folder. */
 static int empty_overlay(struct client *client, const struct client_entry *folder)
 {
-	struct client_walk walk = { .only_overlay = true, .wait = CLIENT_GUESS };
+	struct client_walk walk = { .only_overlay = true, .wait = CLIENT_NAME };
 	int r = client_walk_enter(client, &walk, folder);
 
 	while (r >= 0 && (r = client_walk_next(client, &walk)) > 0) {

@@ -111,7 +111,7 @@ static int note_deletion(struct client *client, struct undo *undo, const char *f
 	const size_t savepoint = client_savepoint(client);
 	struct buf path = BUF_INIT(0);
 	struct client_entry entry;
-	int r = client_lookup(client, folder, name, CLIENT_GUESS, &entry);
+	int r = client_lookup(client, folder, name, CLIENT_NAME, &entry);
 
 	client_release(client, savepoint);
 	if (r < 0)
@@ -208,7 +208,7 @@ static bool have_journals(struct client *client, const struct choice choices[2])
 			return false;
 		for (size_t i = UNIT_MAIN + 1; !has_suffix && i < n[k]; i++)
 			has_suffix = client_lookup(client, choices[k].folder, names[k][i].s,
-						   CLIENT_GUESS, &entry) != -ENOENT;
+						   CLIENT_NAME, &entry) != -ENOENT;
 	}
 	for (size_t k = 0; has_suffix && k < 2; k++)
 		for (size_t i = 0; !has_header && i < n[k]; i++)
@@ -268,8 +268,8 @@ bool client_is_journal(struct client *client, const char *source)
 		if (client_find_parent(client, (const char *)path.data, false, &folder, &name) < 0)
 			folder = from;
 		is_journal =
-		    (client_lookup(client, &from, stem, CLIENT_GUESS, &database) != -ENOENT ||
-		     client_lookup(client, &folder, stem, CLIENT_GUESS, &database) != -ENOENT) &&
+		    (client_lookup(client, &from, stem, CLIENT_NAME, &database) != -ENOENT ||
+		     client_lookup(client, &folder, stem, CLIENT_NAME, &database) != -ENOENT) &&
 		    have_journals(client, (struct choice[]){ { &from, stem }, { &folder, stem } });
 	}
 	buf_deinit(&path);
@@ -302,7 +302,7 @@ static int restore_unit(struct client *client, const char *source, struct buf *r
 		return err_set(&client->error, -EINVAL,
 			       "This is no earlier version, but a folder with such a name.");
 	path = (const char *)ret_path->data;
-	if (client_find(client, NULL, path, CLIENT_GUESS, &old) == 0)
+	if (client_find(client, NULL, path, CLIENT_NAME, &old) == 0)
 		r = undo_add(client, &undo, path);
 	if (r < 0)
 		goto out;
@@ -388,7 +388,7 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 	r = client_find_parent(client, copy, false, &folder, &name);
 	if (r < 0)
 		goto out;
-	r = client_lookup(client, &folder, name, CLIENT_GUESS, &entry);
+	r = client_lookup(client, &folder, name, CLIENT_NAME, &entry);
 	if (r < 0)
 		goto out;
 	r = undo_add(client, &undo, copy);
@@ -404,7 +404,7 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 			r = remove_if_present(client, &folder, copies[i].s);
 		goto out;
 	}
-	if (client_find(client, NULL, (const char *)original.data, CLIENT_GUESS, &other) == 0)
+	if (client_find(client, NULL, (const char *)original.data, CLIENT_NAME, &other) == 0)
 		r = undo_add(client, &undo, (const char *)original.data);
 	if (r < 0)
 		goto out;

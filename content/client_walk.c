@@ -165,7 +165,8 @@ static int check_entry(struct client *client, struct tree_check *check,
 static int check_tree(struct client *client, const struct client_entry *entry, bool removes,
 		      uint64_t steps)
 {
-	struct tree_check check = { .walk.wait = CLIENT_EXACT, .removes = removes };
+	struct tree_check check = { .walk.wait = removes ? CLIENT_NAME : CLIENT_EXACT,
+				    .removes = removes };
 	struct client_walk *walk = &check.walk;
 	int r;
 

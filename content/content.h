@@ -216,6 +216,9 @@ void content_post(struct content *content, struct content_task *task);
  * not wait. */
 void content_note_pinset(struct content *content);
 
+/* Reports that the partial copies (store/holes.h) have changed. Any thread may call it. */
+void content_note_holes(struct content *content);
+
 /* Makes Kubo keep the content of the open files that no version may have any more (open_holds.h).
  * Call it after each change of the pinset, before the peer unpins anything. Does not wait. */
 void content_hold_open_files(struct content *content);

@@ -197,6 +197,12 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 			r = 0;
 			continue;
 		}
+		if (r == -EIO && i > 0 && block_hole(task->content, &cid) != BLOCK_NO_HOLE) {
+			listing->lacks_shards = true;
+			all[i] = all[listing->blocks_read++];
+			r = 0;
+			continue;
+		}
 		if (r == 0 && block.type != UNIXFS_SHARD && (i > 0 || block.type != UNIXFS_FOLDER))
 			r = i == 0 ? -ENOTDIR : -EBADMSG;
 		/* Mark block i as read. If an earlier block is still missing, it moves to this
@@ -309,7 +315,16 @@ int folder_list(struct content_task *task, struct folder_listing *listing,
 	else if (cid_defined(&place->cid))
 		r = load_content(task, listing, &place->cid, place->untimed_ns);
 	listing->is_complete = r != CONTENT_WAIT;
-	return r != 0 ? r : apply_overlay(&task->content->overlay, listing, place);
+	if (r == 0)
+		r = apply_overlay(&task->content->overlay, listing, place);
+	if (r < 0)
+		listing->lacks_shards = false;
+	if (r != 0 || !listing->lacks_shards)
+		return r;
+	return err_set(&task->error, -EIO,
+		       "some names of this large folder are in a block that is damaged or lost. "
+		       "health/problems says what brings it back. Move the other entries to a new "
+		       "folder before you remove this one");
 }
 
 /* ---- comparing ---- */

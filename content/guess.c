@@ -4,6 +4,7 @@
 
 #include "content/blocks.h"
 #include "content/internal.h"
+#include "content/missing.h"
 #include "content/names.h"
 #include "util/clock.h"
 
@@ -151,6 +152,17 @@ static int guess(const struct place *place, struct attr *ret)
 	return 0;
 }
 
+/* Makes a stand-in for an entry whose first block is a hole, and returns 0. cp follows a link, so
+ * it gets a file as its target. */
+static int stand_in(struct content_task *task, const struct place *place, struct attr *ret)
+{
+	guess(place, ret);
+	if (S_ISDIR(ret->mode))
+		ret->mode =
+		    missing_intent(task) == INTENT_REPLACE ? S_IFREG | 0644 : S_IFLNK | 0777;
+	return 0;
+}
+
 static int read_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		     struct attr *ret)
 {
@@ -198,6 +210,9 @@ int guess_pin_attr(struct content_task *task, const struct place *place, enum bl
 	if (!is_miss(task, r))
 		return r;
 	note_miss(task)->misses[budget ? kind : kind_of_pin(task, &place->cid)]++;
+	/* A name that awaits its root stays a folder, so that a read can make it fall back. */
+	if (block_hole(task->content, &place->cid) == BLOCK_ACCEPTED_HOLE)
+		return stand_in(task, place, ret);
 	return guess(place, ret);
 }
 
@@ -227,7 +242,14 @@ int guess_entry_attr(struct content_task *task, const struct place *place, struc
 	if (stays_guessed(task, place))
 		return guess(place, ret);
 	r = read_attr(task, place, BLOCK_ANYWHERE, ret);
-	return removal_skips_block(task, r) ? guess(place, ret) : r;
+	if (removal_skips_block(task, r))
+		return missing_is_hole(task->content, &place->cid) ? stand_in(task, place, ret)
+								   : guess(place, ret);
+	if (r >= 0 || !is_miss(task, r) || !missing_is_hole(task->content, &place->cid))
+		return r;
+	if (r == -ETIMEDOUT)
+		guess_note_timeout(task);
+	return stand_in(task, place, ret);
 }
 
 /* ---- files ---- */

@@ -59,10 +59,11 @@ int guess_pin_attr(struct content_task *task, const struct place *place, enum bl
 
 /*
  * Gets the attributes of an entry inside a pinned folder. Returns 0, CONTENT_WAIT or -errno. The
- * attributes are guessed in two cases:
+ * attributes are guessed in three cases:
  *
  *   - The entry is a raw block (plain file bytes) that the local Kubo lacks.
  *   - The entry's first block is missing, and the calling program is `rm -r`.
+ *   - The entry's first block is a hole. The result is then a stand-in (missing.h).
  */
 int guess_entry_attr(struct content_task *task, const struct place *place, struct attr *ret);
 

@@ -7,6 +7,7 @@
 
 #include "content/content.h"
 #include "content/internal.h"
+#include "content/missing.h"
 #include "content/names.h"
 #include "content/task.h"
 #include "content/threads.h"
@@ -34,6 +35,7 @@ struct lease_group {
 	 * present pin, and the version that this peer makes from it (0 if there is none). */
 	uint64_t pin, own_version;
 	int64_t pin_ns; /* named_pin.time_ns of @pin; 0 until it is known */
+	uint64_t holes; /* the missing_hash for which the leases are valid */
 	int64_t began_ms;
 	struct buf numbers; /* the numbers of the leased nodes, as uint64_t */
 	char name[];
@@ -114,6 +116,16 @@ static void check_group(struct content *content, struct lease_group *group)
 
 	if (!top || top->number != group->top || find_present(content, group->name, &present) < 0 ||
 	    !holds_for(group, &present))
+		end_group(&content->leases, group);
+}
+
+/* Ends the group if its pin has other holes, because the kernel may cache their attributes. */
+static void check_holes(struct content *content, struct lease_group *group)
+{
+	struct named_pin present;
+
+	if (find_present(content, group->name, &present) < 0 ||
+	    missing_hash(content, &present.cid) != group->holes)
 		end_group(&content->leases, group);
 }
 
@@ -219,6 +231,9 @@ static void run_round(struct content *content)
 	if (atomic_exchange(&leases->has_new_pinset, false))
 		list_each_entry_safe (struct lease_group, group, &leases->groups, link)
 			check_group(content, group);
+	if (atomic_exchange(&leases->has_new_holes, false))
+		list_each_entry_safe (struct lease_group, group, &leases->groups, link)
+			check_holes(content, group);
 	expire_bypassed(content);
 	make_due(leases, &leases->deferred);
 	if (clock_mono_ms() >= leases->again_ms)
@@ -262,6 +277,13 @@ static void run_thread(void *arg)
 void content_note_pinset(struct content *content)
 {
 	atomic_store(&content->leases.has_new_pinset, true);
+	wake_thread(&content->leases);
+}
+
+void content_note_holes(struct content *content)
+{
+	atomic_store(&content->blocks.has_no_holes, false);
+	atomic_store(&content->leases.has_new_holes, true);
 	wake_thread(&content->leases);
 }
 
@@ -312,6 +334,7 @@ static struct lease_group *begin_group(struct content *content, const struct nod
 	group->top = top->number;
 	group->pin = node_hash(&present->cid);
 	group->pin_ns = present->time_ns;
+	group->holes = missing_hash(content, &present->cid);
 	group->began_ms = clock_mono_ms();
 	memcpy(group->name, top->name, name_bytes);
 	list_add(&leases->groups, &group->link);

@@ -9,7 +9,7 @@
  *   - If a "client" has changed a name, the lease of that name expires. A client is a front end
  *     that bypasses the kernel, such as the web page (client.h).
  *   - If the pinset gives new content to a top-level name, all leases below that name expire. These
- *     leases form a "group".
+ *     leases form a "group". They also expire if its pin gets other holes.
  *
  * Invariant: a node with a lease is in the group of its top-level name, or is queued to expire.
  *
@@ -59,6 +59,7 @@ struct leases {
 	uv_sem_t wake;              /* wakes the lease thread */
 	atomic_bool is_woken;       /* @wake has been posted already. */
 	atomic_bool has_new_pinset; /* The pinset has changed since the groups were checked. */
+	atomic_bool has_new_holes;  /* The same holds for the holes (missing.h). */
 	atomic_bool is_notifying;   /* The lease thread may be blocked in @expire_names. */
 };
 

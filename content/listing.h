@@ -31,6 +31,7 @@ struct folder_listing {
 	/* At least one entry is listed under a substitute name, because its real name is not valid
 	 * on Linux. */
 	bool has_shortened;
+	bool lacks_shards; /* Some shards are holes, so the listing lacks their entries. */
 };
 
 struct listing_entry {

@@ -138,7 +138,8 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 
 /* Does the same for readdir(3), which can fail after some entries. If the stored part of a changed
  * folder cannot be fetched, the entries that were changed here come first, and then the error. So
- * users can find what only this peer has. */
+ * users can find what only this peer has. If some blocks of a large folder are holes, the entries
+ * in its other blocks come first. */
 int content_list_to_error(struct content_task *task, struct content_open *open, uint64_t first);
 
 /* Gets the name and the type (S_IFMT bits, or 0 if unknown) of an entry that content_list has

@@ -36,6 +36,14 @@ struct partial_read;
 struct past_reading;
 struct unpin;
 
+/* What a program is about to do with a file. It matters only for holes (missing.h). */
+enum caller_intent {
+	INTENT_UNKNOWN,
+	INTENT_REMOVE,  /* The program is rm. */
+	INTENT_REPLACE, /* The file is a target of cp, mv or install. */
+	INTENT_COPY,    /* The file may be a source of these programs. */
+};
+
 /* The user and the program on whose behalf a task runs. */
 struct task_caller {
 	pid_t thread; /* thread ID of the calling program; 0 if it is unknown */
@@ -56,6 +64,8 @@ struct task_caller {
 	bool (*is_rm)(struct content_task *task);
 	/* Returns whether the calling program is `rm -r`. */
 	bool (*removes_trees)(struct content_task *task);
+	/* Returns what the calling program does with the task's node or entry. */
+	enum caller_intent (*get_intent)(struct content_task *task);
 };
 
 /* The state that content/ collects during one run of a task. It is zeroed before each run. */
@@ -99,10 +109,14 @@ struct task_progress {
 	/* The task waits until the redo log is on disk up to this sequence number. It is 0 until
 	 * such a wait begins. */
 	uint64_t disk_seq;
+	/* The size of a leaf of the file that is searched for holes, or 0. Other blocks of that
+	 * size count as leaves, and are not read. */
+	uint64_t leaf_size;
 
 	/* The following objects are allocated on demand, and freed when the task ends. */
 
-	/* The entries that were read so far to check that a folder is empty. */
+	/* The entries that were read so far to check that a folder is empty, or the blocks of a
+	 * file that is searched for holes. */
 	struct folder_listing *listing;
 	struct partial_read *reading; /* the bytes that a read has collected so far */
 	struct unpin *unpin;          /* the request that unpins an earlier version (earlier.c) */

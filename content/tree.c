@@ -14,6 +14,7 @@
 #include "content/internal.h"
 #include "content/leases.h"
 #include "content/listing.h"
+#include "content/missing.h"
 #include "content/open_holds.h"
 #include "content/operations.h"
 #include "content/past_tree.h"
@@ -84,6 +85,7 @@ void tree_show(struct content_task *task, const struct node *node, struct conten
 	if (node->leased_ms)
 		ret->name_timeout = ret->attr_timeout = CONTENT_TTL_LONG_S;
 	guess_show(task, node->number, ret);
+	missing_limit_caching(task, node, ret);
 	if (link)
 		ret->attr_timeout = 0;
 	if (node->role == NODE_PAST_DUMP) /* Each open gives it a size, and takes its name. */
@@ -135,8 +137,15 @@ void content_forget(struct content *content, uint64_t number, uint64_t count)
 int content_attr(struct content_task *task, struct content_node *ret)
 {
 	struct node *node = node_of(task, task->node);
-	const int r = node ? overlay_attr(&task->content->overlay, node) : -ESTALE;
+	int r;
 
+	if (!node)
+		return -ESTALE;
+	if (missing_is_stand_in(node))
+		guess_begin_lookup(task);
+	r = missing_check_stat(task, node);
+	if (r == 0 && !missing_is_stand_in(node))
+		r = overlay_attr(&task->content->overlay, node);
 	if (r == 0)
 		tree_show(task, node, ret);
 	return r;
@@ -162,6 +171,10 @@ int content_readlink(struct content_task *task, struct buf *target)
 	int r;
 
 	buf_reset(target);
+	if (node && missing_is_stand_in(node)) {
+		guess_begin_lookup(task);
+		return missing_check_read(task, node);
+	}
 	r = node ? overlay_read(&task->content->overlay, node, 0, PATH_MAX, read_stored_target,
 				task, target)
 		 : -ESTALE;
@@ -275,6 +288,8 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 		return reads ? open_virtual(task, node, &open->text) : -EACCES;
 	}
 	r = reads ? sync_await_in_open(task, &open->unstored) : task_may_change(task);
+	if (r == 0 && (reads || (missing_is_stand_in(node) && !(flags & O_TRUNC))))
+		r = missing_check_read(task, node);
 	if (r != 0)
 		return r;
 	r = guess_check_open(task, node, flags & O_TRUNC);
@@ -435,7 +450,13 @@ int content_list_to_error(struct content_task *task, struct content_open *open, 
 		task->error = open->listing_error;
 		return open->listing_error.code;
 	}
-	if ((r != -ETIMEDOUT && r != -ENETDOWN) ||
+	if (r == -EIO && open->listing.lacks_shards) {
+		open->listing_error = task->error;
+		open->listing_error.code = r;
+		open->is_listed = true;
+		return 0;
+	}
+	if ((r != -ETIMEDOUT && r != -ENETDOWN && r != -EIO) ||
 	    overlay_resolve(&task->content->overlay, open->node, &place) != 0 ||
 	    place.kind != PLACE_OVERLAY)
 		return r;

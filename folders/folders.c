@@ -124,6 +124,14 @@ static void on_pin_changed(void *folders, uint64_t serial, bool removed)
 	tell_tree_of_change(folders);
 }
 
+static void on_holes_changed(void *arg)
+{
+	struct folders *folders = arg;
+
+	if (folders->content)
+		content_note_holes(folders->content);
+}
+
 static void on_connected(void *folders)
 {
 	newcomer_note_connected(folders);
@@ -154,6 +162,7 @@ static void set_hooks(struct folders *folders)
 					     .abort = on_abort,
 					     .pin_changed = on_pin_changed,
 					     .all_changed = tell_tree_of_change,
+					     .holes_changed = on_holes_changed,
 					     .connected = on_connected,
 					     .add_to_ping = add_to_ping,
 					     .ping = on_ping,

@@ -95,6 +95,26 @@ static bool removes_trees(struct content_task *task)
 	return is_rm(task) && caller_is_recursive(task->caller.thread);
 }
 
+static enum caller_intent intent_of(struct content_task *task)
+{
+	const struct fs *fs = container_of(task, struct content_request, task)->fs;
+	struct buf path = BUF_INIT(0);
+	char program[32];
+	bool is_target;
+
+	program_of(task, program, sizeof(program));
+	if (strcmp(program, "rm") == 0)
+		return INTENT_REMOVE;
+	if (strcmp(program, "cp") != 0 && strcmp(program, "mv") != 0 &&
+	    strcmp(program, "install") != 0)
+		return INTENT_UNKNOWN;
+	is_target =
+	    content_path(task, &path) == 0 &&
+	    caller_copies_to(task->caller.thread, fs->opt.mountpoint, (const char *)path.data);
+	buf_deinit(&path);
+	return is_target ? INTENT_REPLACE : INTENT_COPY;
+}
+
 /* Returns 0 if the mount accepts changes and the caller has the right to change pins. Otherwise
  * returns -errno. */
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
@@ -140,6 +160,7 @@ struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino
 		.get_process = process_of,
 		.is_rm = is_rm,
 		.removes_trees = removes_trees,
+		.get_intent = intent_of,
 	};
 	request->task.changes = access != ACCESS_READ;
 	request->task.node = content_request_node(ino);

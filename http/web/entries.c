@@ -180,8 +180,8 @@ static int add_entry(struct job *job, const struct client_entry *folder, const c
 	if (r < 0 && !is_missing_content(r))
 		return r == -ENOENT ? 0 : r;
 	object = r == 0 ? files_describe(job, &entry)
-			: json_pack("{ss,sb,sb,sb}", "type", "file", "readable", true, "writable",
-				    false, "unavailable", true);
+			: json_pack("{ss,sb,sb,sb,sb}", "type", "file", "readable", true,
+				    "writable", false, "unavailable", true, "missing", r == -EIO);
 	if (json_array_append_new(list, object) < 0 ||
 	    json_object_set_new(object, "name", files_escape(name)) < 0)
 		return -ENOMEM;
@@ -239,6 +239,7 @@ static int reply_list(struct job *job)
 	const char *name;
 	struct client_entry entry;
 	json_t *object = NULL;
+	bool is_partial = false;
 	int r = files_read_path(job, "path", &path);
 
 	if (r < 0)
@@ -254,7 +255,8 @@ static int reply_list(struct job *job)
 	}
 	if (S_ISDIR(entry.mode)) {
 		r = client_list(&job->client, &entry, &names);
-		if (r < 0)
+		is_partial = r == -EIO && names.len > 0;
+		if (r < 0 && !is_partial)
 			goto out;
 	}
 	name = basename((const char *)path.data);
@@ -265,6 +267,8 @@ static int reply_list(struct job *job)
 		r = -ENOMEM;
 		goto out;
 	}
+	if (is_partial)
+		json_object_set_new(object, "partial", json_true());
 	if (entry.node == CONTENT_ROOT)
 		json_object_set_new(object, "rewindable",
 				    json_boolean(job->may_write && !job->client.is_guest));

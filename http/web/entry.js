@@ -16,8 +16,8 @@ const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
 
 /** Whether a name directly in files/ is stored in the cluster. */
 export function storingState(entry) {
-	const { unstored, storing, unavailable } = entry;
-	const [kind, text] = STORING[storing] ?? (unavailable ? ['wait', 'not here yet'] : ['good', 'stored']);
+	const { unstored, storing, unavailable, missing } = entry;
+	const [kind, text] = STORING[storing] ?? (missing ? ['bad', 'missing'] : unavailable ? ['wait', 'not here yet'] : ['good', 'stored']);
 
 	return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
 }
@@ -27,11 +27,11 @@ export function copiesOf(entry, suffix = '') {
 	return entry.copies && copies(entry) ? element('span', { class: entry.too_few && !entry.unstored ? 'bad' : null }, copies(entry), suffix) : '';
 }
 
-function noteOf(name, { type, target, readable, unavailable }, isTop) {
+function noteOf(name, { type, target, readable, unavailable, missing }, isTop) {
 	if (type === 'link')
 		return `link to ${shown(target ?? '')}`;
 	if (unavailable)
-		return isTop ? '' : 'not here yet';
+		return isTop ? '' : missing ? 'missing; see the overview' : 'not here yet';
 	if (!readable)
 		return 'no permission';
 	return CONFLICT_COPY.test(name) ? 'conflict copy' : '';

@@ -66,6 +66,7 @@ function showFolder(main, path, firstView, from, signal) {
 	const heads = Object.entries({ name: 'Name', size: 'Size', ...!path && { copies: 'Copies', status: 'Status' }, time: 'Changed' }).map(([key, text]) =>
 		element('th', { scope: 'col', class: key }, sortable.includes(key) ? element('button', { type: 'button', click: () => sort(key) }, text) : text));
 	const body = element('tbody');
+	const partial = element('p', { class: 'warning', hidden: true }, 'Some names of this folder are missing. The overview says what brings them back.');
 	const list = element('table', { class: `files${path ? '' : ' top'}${version ? ' earlier' : ''}`, 'aria-label': titleOf(path) },
 		element('thead', {}, element('tr', {}, element('td', { class: 'check' }, element('label', {}, marked.all)), heads,
 			element('th', { scope: 'col', class: 'more' }, element('span', { class: 'unseen' }, 'Actions')))), body);
@@ -95,6 +96,7 @@ function showFolder(main, path, firstView, from, signal) {
 		place.names = listing.arranged(order(), place.view.filter ?? '');
 		list.hidden = place.names.length === 0;
 		empty.hidden = !list.hidden;
+		partial.hidden = !listing.folder?.partial;
 		list.classList.toggle('fixed', version ? isReadOnly() : !place.isWritable());
 		for (const node of heads) {
 			node.ariaSort = { [node.className]: 'ascending', [`-${node.className}`]: 'descending' }[order()] || null;
@@ -157,7 +159,7 @@ function showFolder(main, path, firstView, from, signal) {
 		open(view);
 	}
 
-	main.replaceChildren(...head.nodes, list, empty, path ? '' : removedNames(signal));
+	main.replaceChildren(...head.nodes, partial, list, empty, path ? '' : removedNames(signal));
 	if (from !== undefined)
 		head.heading.focus({ preventScroll: true });
 	if (path && !version)
