@@ -11,6 +11,7 @@
 #include "cluster/members/space.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/failed.h"
+#include "cluster/pins/losses.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/replicas/replicas.h"
@@ -50,6 +51,9 @@ void cluster_report(struct cluster *cluster, struct problems *problems)
 	no_copies_problems(cluster, problems);
 	handover_problems(cluster, problems);
 	tracker_problems(cluster->tracker, problems);
+	if (cluster->tracker && tracker_holes_delay_gc(cluster->tracker))
+		problems_add(problems, PROBLEM_COLLECTION_WAITS);
+	losses_problems(cluster, problems);
 	failed_problems(cluster->opt.store, problems);
 
 	dismissals_filter(cluster, problems);

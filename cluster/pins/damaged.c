@@ -1,20 +1,83 @@
 #include "cluster/pins/damaged.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/tracker/tracker.h"
+#include "store/notes.h"
 #include "store/pinset.h"
-#include "types/hash.h"
+#include "store/records.h"
+#include "store/status.h"
+#include "types/cid_text.h"
+#include "types/version_info.h"
 #include "util/quote.h"
 
-#define FAILED_PINS_MAX 100000 /* limit of the failed pins whose error text is read */
-#define LINES_MAX_BYTES (16u << 20)
+#define FAILED_PINS_MAX 100000      /* limit of the failed pins whose error text is read */
+#define LINES_MAX_BYTES (16u << 20) /* Beyond this size, each copy gets only one line. */
+
+/* ---- partial copies ---- */
+
+static enum damaged_role role_of(const struct store_txn *txn, const struct partial_copy *copy)
+{
+	enum damaged_role role = DAMAGED_OTHER;
+	struct status_row status;
+	struct pin_row row;
+	struct note note;
+	struct pin pin;
+	const bool has_pin =
+	    pinset_find(txn, &copy->cid, &row) == 0 && status_get(txn, row.serial, &status) == 0;
+
+	if (has_pin && status.status == STATUS_PINNED)
+		return DAMAGED_UNUSED;
+	if (!has_pin || (status.status == STATUS_REMOTE && !status_was_pinned(&status)))
+		return records_of_cid(txn, &copy->cid).may_exist ||
+			       notes_find_last_version(txn, &copy->cid, &note) == 0
+			   ? DAMAGED_EARLIER
+			   : DAMAGED_UNUSED;
+	pin_init(&pin);
+	if (copy->is_version && pinset_decode(&row, &pin, NULL) == 0)
+		role = version_pin_is_earlier(&pin) ? DAMAGED_EARLIER : DAMAGED_PRESENT;
+	pin_deinit(&pin);
+	return role;
+}
+
+int damaged_each_copy(const struct store_txn *txn, enum damaged_role role,
+		      int (*each)(void *arg, const struct partial_copy *copy), void *arg)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+	int r;
+
+	while ((r = holes_next_copy(txn, &copy.cid, &copy)) == 0) {
+		r = role_of(txn, &copy) == role ? each(arg, &copy) : 0;
+		if (r != 0)
+			return r;
+	}
+	return r == -ENOENT ? 0 : r;
+}
+
+static bool read_cid(const struct store_txn *txn, uint64_t serial, struct cid *ret)
+{
+	struct pin_row row;
+
+	return pinset_row(txn, serial, &row) == 0 &&
+	       cid_from_bytes(row.cid, row.cid_len, ret, NULL) == 0;
+}
+
+bool damaged_is_version(const struct store_txn *txn, uint64_t serial)
+{
+	struct partial_copy copy;
+	struct cid cid;
+
+	return read_cid(txn, serial, &cid) && holes_get_copy(txn, &cid, &copy) == 0 &&
+	       copy.is_version && copy.n_holes > 0;
+}
+
+/* ---- lines ---- */
 
 struct lines {
+	const struct store_txn *txn;
 	struct buf *out;
-	struct buf listed; /* uint64_t: a hash of the CID of each pin that the tracker has listed */
 };
 
 static int write_line(const struct cid *cid, const char *block, const char *path, struct buf *out)
@@ -38,33 +101,31 @@ int damaged_write_stored(const struct cid *cid, const char *error, size_t n, str
 	return write_line(cid, block, path, out);
 }
 
-static bool is_listed(const struct lines *lines, const struct cid *cid)
+static int write_holes(void *arg, const struct partial_copy *copy)
 {
-	const uint64_t hash = hash_short(cid->bytes, cid->len);
+	const struct lines *lines = arg;
+	struct hole_list holes;
+	char path[PATH_MAX];
+	struct hole hole;
+	struct cid block;
+	int r = 0;
 
-	for (size_t end = lines->listed.len; end > 0; end -= sizeof(hash))
-		if (memcmp(lines->listed.data + end - sizeof(hash), &hash, sizeof(hash)) == 0)
-			return true;
-	return false;
+	holes_list(lines->txn, &copy->cid, &holes);
+	while (r == 0 && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		snprintf(path, sizeof(path), "%.*s", (int)hole.path_len, hole.path);
+		r = write_line(&copy->cid, cid_text(&block).s, path, lines->out);
+		if (lines->out->len >= LINES_MAX_BYTES)
+			break;
+	}
+	return r;
 }
 
-static int on_damage(void *arg, const struct cid *cid, const char *block, const char *path)
-{
-	struct lines *lines = arg;
-	const uint64_t hash = hash_short(cid->bytes, cid->len);
-	int r;
-
-	if (lines->out->len >= LINES_MAX_BYTES)
-		return 1; /* Each further pin gets only the line from its error text. */
-	r = is_listed(lines, cid) ? 0 : buf_append(&lines->listed, &hash, sizeof(hash));
-	return r < 0 ? r : write_line(cid, block, path, lines->out);
-}
-
-static int write_failed_pins(const struct lines *lines, const struct store_txn *txn)
+static int write_failed_pins(const struct store_txn *txn, struct buf *out)
 {
 	struct status_place place = { 0 };
 	struct status_row status;
-	struct pin_row row;
+	struct partial_copy copy;
 	struct cid cid;
 	int r = 0;
 
@@ -73,21 +134,19 @@ static int write_failed_pins(const struct lines *lines, const struct store_txn *
 		if (r == 0)
 			r = status_get(txn, place.serial, &status);
 		if (r < 0 || status_failure(&status) != FAULT_DAMAGED ||
-		    pinset_row(txn, place.serial, &row) < 0 ||
-		    cid_from_bytes(row.cid, row.cid_len, &cid, NULL) < 0 || is_listed(lines, &cid))
+		    !read_cid(txn, place.serial, &cid) || holes_get_copy(txn, &cid, &copy) == 0)
 			continue;
-		r = damaged_write_stored(&cid, status.error, status.error_len, lines->out);
+		r = damaged_write_stored(&cid, status.error, status.error_len, out);
 	}
 	return r == -ENOENT ? 0 : r;
 }
 
-int damaged_write_lines(struct tracker *tracker, const struct store_txn *txn, struct buf *out)
+int damaged_write_lines(const struct store_txn *txn, struct buf *out)
 {
-	struct lines lines = { .out = out, .listed = BUF_INIT(0) };
-	int r = tracker ? tracker_each_damage(tracker, on_damage, &lines) : 0;
+	struct lines lines = { txn, out };
+	int r = 0;
 
-	if (r >= 0)
-		r = write_failed_pins(&lines, txn);
-	buf_deinit(&lines.listed);
-	return r;
+	for (enum damaged_role role = 0; r == 0 && role < DAMAGED_UNUSED; role++)
+		r = damaged_each_copy(txn, role, write_holes, &lines);
+	return r < 0 ? r : write_failed_pins(txn, out);
 }

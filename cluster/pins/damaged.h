@@ -1,21 +1,33 @@
 /*
- * Lists the bad blocks of this peer's damaged copies, for status/damaged. The tracker knows all bad
- * blocks of the copies that it has checked since the start. For any other damaged pin, the stored
- * error text names the first one.
+ * Lists the holes of this peer's copies (store/holes.h), for status/damaged. For a damaged pin
+ * without a partial copy, as after an upgrade, the stored error text names the first bad block.
  *
  * The module has no state. Any thread may call it.
  */
 #pragma once
 
-#include "store/store.h"
-#include "types/cid.h"
+#include "store/holes.h"
 #include "util/buf.h"
 
-struct tracker;
+/* What a partial copy belongs to, in the order of status/damaged. */
+enum damaged_role {
+	DAMAGED_PRESENT, /* a present version of files/ */
+	DAMAGED_OTHER,   /* a pin that was not made in files/ */
+	DAMAGED_EARLIER, /* an earlier version, a record or a last version */
+	DAMAGED_UNUSED,  /* This peer no longer keeps the copy, or it is whole. */
+};
 
-/* Appends a line "PIN BLOCK PATH" for each bad block. The path is escaped, and is "." for the root
- * of the pin, or if it is unknown. @tracker may be NULL. Returns 0 or -errno. */
-int damaged_write_lines(struct tracker *tracker, const struct store_txn *txn, struct buf *out);
+/* Calls @each for the partial copies with @role. Returns 0, the first other result of @each, or
+ * -errno. */
+int damaged_each_copy(const struct store_txn *txn, enum damaged_role role,
+		      int (*each)(void *arg, const struct partial_copy *copy), void *arg);
+
+/* Returns whether the pin @serial is a version with a partial copy, which losses.h reports. */
+bool damaged_is_version(const struct store_txn *txn, uint64_t serial);
+
+/* Appends a line "PIN BLOCK PATH" for each hole. The path is escaped, and is "." for the root of
+ * the pin, or if it is unknown. Returns 0 or -errno. */
+int damaged_write_lines(const struct store_txn *txn, struct buf *out);
 
 /* Appends the line of status/damaged for the pin @cid, whose error text of @n bytes is @error.
  * Appends nothing if the text names no block. Returns 0 or an error of @out. */

@@ -3,16 +3,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/pins/damaged.h"
 #include "store/status.h"
 
 #define ERRORS_SEARCHED 5000 /* the number of failed pins whose error is read */
 
-static void report_causes(const struct store_txn *txn, struct problems *problems)
+/* Returns the number of failed pins that losses.h reports instead. */
+static uint64_t report_causes(const struct store_txn *txn, struct problems *problems)
 {
 	struct status_place place = { 0 };
 	char reason[STATUS_ERROR_MAX] = "";
 	bool is_disk_full = false, is_damaged = false;
-	uint64_t n_without_room = 0;
+	uint64_t n_without_room = 0, n_losses = 0;
 	struct status_row row;
 
 	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0;
@@ -20,6 +22,11 @@ static void report_causes(const struct store_txn *txn, struct problems *problems
 		const enum status_fault fault =
 		    status_get(txn, place.serial, &row) == 0 ? status_failure(&row) : FAULT_NONE;
 
+		if (fault != FAULT_DISK_FULL && fault != FAULT_NO_ROOM &&
+		    damaged_is_version(txn, place.serial)) {
+			n_losses++;
+			continue;
+		}
 		is_disk_full |= fault == FAULT_DISK_FULL;
 		is_damaged |= fault == FAULT_DAMAGED;
 		if (fault == FAULT_NO_ROOM && n_without_room++ == 0)
@@ -32,6 +39,7 @@ static void report_causes(const struct store_txn *txn, struct problems *problems
 		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
 	if (is_damaged && !problems_find(problems, PROBLEM_BLOCKS_DAMAGED))
 		problems_add(problems, PROBLEM_COPIES_DAMAGED);
+	return n_losses;
 }
 
 void failed_problems(struct store *store, struct problems *problems)
@@ -47,9 +55,9 @@ void failed_problems(struct store *store, struct problems *problems)
 	for (enum status status = 0; status < STATUS_NR; status++)
 		if (errors & status_bit(status))
 			n += store_info(txn)->by_status[status];
-	if (n > 0) {
+	if (n > 0)
+		n -= report_causes(txn, problems);
+	if (n > 0)
 		problems_add(problems, PROBLEM_PINS_FAILED, fact_number("pins", n));
-		report_causes(txn, problems);
-	}
 	store_read_end(txn);
 }

@@ -100,6 +100,6 @@ static int render_damaged(struct call *call, uint64_t ino, struct buf *out, int6
 {
 	const int r = call_view(call);
 
-	return r < 0 ? r : damaged_write_lines(cluster_tracker(call->fs->cluster), call->txn, out);
+	return r < 0 ? r : damaged_write_lines(call->txn, out);
 }
 TEXT_OPS(damaged);

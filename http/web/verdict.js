@@ -2,6 +2,16 @@
 import { errorText } from './advice.js';
 import { count, listed, nameOf } from './words.js';
 
+/** These problems end by themselves, and no present file is lost. */
+const PASSING = ['files_awaited', 'earlier_files_missing', 'collection_waits'];
+
+/** Returns the number of pins that have failed only because of the missing files in @reports. */
+function explainedPins(reports) {
+	const cids = reports.filter(({ kind }) => kind === 'files_missing' || kind === 'files_awaited').map(({ facts }) => facts.cid);
+
+	return new Set(cids).size + (reports.find(({ kind }) => kind === 'more_files_missing')?.facts.name_count ?? 0);
+}
+
 function problem(kind, text, remedy) {
 	return { kind, severity: 'error', text, facts: {}, remedies: [{ kind: remedy, effect: 'safe', text: [] }] };
 }
@@ -12,7 +22,7 @@ function problem(kind, text, remedy) {
  */
 export function problemsOf(state, peers, pins) {
 	const isAnyOffline = peers.some(({ up }) => !up);
-	const failed = pins?.pin_error ?? 0;
+	const failed = (pins?.pin_error ?? 0) - explainedPins(state.reports);
 
 	return [
 		...state.reports.filter(({ kind }) => !(isAnyOffline && kind === 'not_connected') && !(failed > 0 && kind === 'pins_failed')),
@@ -57,13 +67,15 @@ function exceptions({ machines }, peers) {
  * @tally and @pins are the replies of web/machines and web/pins, or undefined while they are unknown.
  */
 export function verdict(problems, peers, tally, pins) {
-	if (problems.length > 0)
+	if (problems.some(({ kind }) => !PASSING.includes(kind)))
 		return { kind: 'bad', text: `${count(problems.length, 'problem')} need${problems.length === 1 ? 's' : ''} your attention.` };
+	if (problems.some(({ kind }) => kind === 'files_awaited'))
+		return { kind: 'wait', text: 'Some files have not arrived yet.' };
 	if (!tally || !pins)
 		return { kind: 'calm', text: 'Counting the copies on all machines …' };
 	const [kind, words] = safety(tally, peers, pins);
 	const others = exceptions(tally, peers);
 	const end = others.length > 0 ? `; ${others.join(', and ')}` : kind === 'good' && peers.length > 1 ? ', and every machine is up to date' : '';
 
-	return { kind, text: `${words}${end}.` };
+	return { kind: kind === 'good' && problems.length > 0 ? 'calm' : kind, text: `${words}${end}.` };
 }

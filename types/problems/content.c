@@ -80,9 +80,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_FILES_MISSING] = {
 		"files_missing", SEVERITY_ALARM,
-		"{paths}{if more} and {more} more{end} cannot be read: {if lost}no machine has "
-		"{files|it|them}{end}{if peers}this peer waits for {peers}{end}{if asking}this peer "
-		"is asking the other machines{end}{if machines}. The other files of {name} are on "
+		"{if whole}the latest version of {end}{paths}{if more} and {more} more{end} "
+		"{files|is|are} missing{if lost}: no machine has {files|it|them}{end}{if peers}: "
+		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
 		"{machines} {machines|machine|machines}, although copies with missing files do not "
 		"count{end}",
 		{ { ". ", "status/damaged has all paths", .when = "more" },
@@ -91,18 +91,21 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .when = "peers", .kind = REMEDY_SHOW_PEERS },
 		  { ". ", "If you have an archive, run `echo FOLDER > archive/heal`" },
 		  { ". ",
+		    "Otherwise see \"Missing files\" in docs/recovery.md", .unless = "path" },
+		  { ". ",
 		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
-		    "`cp -a` if you have a backup",
-		    .command = "rm -r {path:word}",
+		    "`cp -a` if you have a backup. If a folder still lists files, move them out first",
+		    .command = "rm -r {path:word}", .when = "path",
 		    .page = "otherwise delete what is missing in \"Files\", and upload it again if "
-			    "you have a backup",
+			    "you have a backup. If a folder still lists files, move them out first",
 		    DESTROYS("removes that file or folder on all machines") } },
 	},
 	[PROBLEM_FILES_AWAITED] = {
 		"files_awaited", SEVERITY_WARNING,
-		"{paths}{if more} and {more} more{end} {files|has|have} not arrived yet{if peers}: "
-		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
-		"{machines} {machines|machine|machines}{end}",
+		"{if whole}the latest version of {end}{paths}{if more} and {more} more{end} "
+		"{files|has|have} not arrived yet{if peers}: this peer waits for {peers}{end}{if "
+		"machines}. The other files of {name} are on at least {machines} "
+		"{machines|machine|machines}{end}",
 		{ { ". ", "status/damaged has all paths", .when = "more" },
 		  { ". ", "The transfer continues by itself when the machines are connected" },
 		  { ". ", "If a machine is gone for good, write its name to peers/remove",
@@ -116,9 +119,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_EARLIER_FILES_MISSING] = {
 		"earlier_files_missing", SEVERITY_NOTICE,
-		"{versions} earlier {versions|version lacks|versions lack} content, such as {path}. "
-		"That does not affect the present files, and ends when the {versions|version "
-		"expires|versions expire}",
+		"{versions} earlier {versions|version lacks|versions lack} content{if path}, such as "
+		"{path}{end}. That does not affect the present files, and ends when the "
+		"{versions|version expires|versions expire}",
 		{ { ". ",
 		    "If you need that content, start a machine that has it, or run `echo FOLDER > "
 		    "archive/heal` if you have an archive" } },

@@ -12,7 +12,7 @@ function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}
 	const all = { pin_error: 0, too_few: 0, ...pins };
 	const machines = { a: complete, b: report && { ...complete, ...report } };
 	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
-	const { kind, text } = verdict(problemsOf({ reports: kinds.map((name) => ({ kind: name })) }, peers, all), peers, counts, all);
+	const { kind, text } = verdict(problemsOf({ reports: kinds.map((name) => ({ kind: name, facts: { cid: 'a' } })) }, peers, all), peers, counts, all);
 
 	return `${kind}: ${text}`;
 }
@@ -34,5 +34,9 @@ for (const [facts, expected] of [
 	[{ tally: { other_pins: 9 }, pins: { too_few: 2 } }, 'wait: 2 pins have too few copies at the moment.'],
 	[{ pins: { pin_error: 3 }, kinds: ['pins_failed'] }, 'bad: 1 problem needs your attention.'],
 	[{ kinds: ['pins_failed'] }, 'bad: 1 problem needs your attention.'], // of an earlier version
+	[{ pins: { pin_error: 1 }, kinds: ['files_missing'] }, 'bad: 1 problem needs your attention.'],
+	[{ pins: { pin_error: 2 }, kinds: ['files_missing'] }, 'bad: 2 problems need your attention.'],
+	[{ pins: { pin_error: 1 }, kinds: ['files_awaited'] }, 'wait: Some files have not arrived yet.'],
+	[{ kinds: ['earlier_files_missing'] }, 'calm: Your files are safe, and every machine is up to date.'],
 ])
 	assert.equal(judge(facts), expected);

@@ -1,0 +1,243 @@
+#include "cluster/pins/losses.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/damaged.h"
+#include "cluster/pins/verdicts.h"
+#include "ipfs/kubo_damage.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "types/byte_map.h"
+#include "types/cid_set.h"
+#include "types/cid_text.h"
+#include "types/name.h"
+#include "util/path.h"
+
+#define NAMES_MAX 10           /* the present versions that get problems of their own */
+#define PATHS_MAX 5            /* the paths in one problem */
+#define EARLIER_HOLES_MAX 1000 /* the holes of an earlier version that are compared */
+
+struct report {
+	struct cluster *cluster;
+	const struct store_txn *txn;
+	struct problems *problems;
+	struct cid_set present_holes;
+	uint64_t n_present, n_earlier;
+	struct path earlier_path; /* of the first hole that only earlier versions have */
+	bool has_versions, has_other_pins;
+};
+
+/* A present version that has holes. */
+struct folder {
+	const struct partial_copy *copy;
+	char name[NAME_FOLDER_MAX + 1];
+	bool is_alone; /* No other present pin has the name. */
+};
+
+/* The files of one problem. */
+struct files {
+	struct hole named[PATHS_MAX];
+	uint64_t n;
+	bool are_lost;
+};
+
+static struct path path_of(const char *name, const struct hole *hole)
+{
+	struct path path;
+
+	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, hole->path_len > 0 ? "/" : "",
+		 (int)hole->path_len, hole->path);
+	return path;
+}
+
+static int read_folder(const struct store_txn *txn, struct folder *folder)
+{
+	struct resolved resolved = { .n_present = 0 };
+	char escaped[NAME_FOLDER_MAX + 1];
+	struct pin pin;
+	int r;
+
+	pin_init(&pin);
+	r = pinset_read(txn, &folder->copy->cid, &pin, NULL);
+	if (r == 0) {
+		name_shown(escaped, name_folder(pin.name.p, pin.name.n, escaped), folder->name);
+		folder->is_alone = history_resolve(txn, escaped, NULL, &resolved) == 0 &&
+				   resolved.n_present == 1 && resolved.shown;
+	}
+	resolved_deinit(&resolved);
+	pin_deinit(&pin);
+	return r;
+}
+
+/* Finds the files of @copy that belong in a problem of @kind. A hole that this peer has never had,
+ * and that may still come, is only awaited. */
+static int find_files(const struct store_txn *txn, const struct cid *copy, enum problem_kind kind,
+		      struct files *ret)
+{
+	struct byte_map paths = { 0 };
+	struct hole_facts facts;
+	struct hole_list holes;
+	struct hole hole;
+	struct cid block;
+	int r = 0;
+
+	*ret = (struct files){ .are_lost = true };
+	holes_list(txn, copy, &holes);
+	while (r == 0 && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		holes_find(txn, &block, &facts);
+		if ((facts.is_lost || facts.was_present) != (kind == PROBLEM_FILES_MISSING))
+			continue;
+		ret->are_lost &= facts.is_lost;
+		if (byte_map_get(&paths, hole.path, hole.path_len))
+			continue;
+		r = byte_map_put(&paths, hole.path, hole.path_len, ret);
+		if (ret->n < PATHS_MAX)
+			ret->named[ret->n] = hole;
+		ret->n++;
+	}
+	byte_map_deinit(&paths);
+	return r;
+}
+
+static int report_files(struct report *report, const struct folder *folder, enum problem_kind kind)
+{
+	const struct partial_copy *copy = folder->copy;
+	struct problems *problems = report->problems;
+	struct verdict_summary members;
+	struct files files;
+	bool is_inner;
+	const int r = find_files(report->txn, &copy->cid, kind, &files);
+
+	if (r < 0 || files.n == 0)
+		return r;
+	is_inner = files.named[0].path_len > 0;
+	verdicts_describe(report->cluster, &copy->cid, &members);
+	problems_add(problems, kind, fact_text("name", folder->name),
+		     fact_text("cid", cid_text(&copy->cid).s), fact_number("files", files.n),
+		     fact_number("more", files.n > PATHS_MAX ? files.n - PATHS_MAX : 0),
+		     fact_flag("lost", files.are_lost), fact_flag("whole", !copy->has_root));
+	for (size_t i = 0; i < files.n && i < PATHS_MAX; i++)
+		problems_add_item(problems,
+				  fact_text("paths", path_of(folder->name, &files.named[i]).s));
+	for (size_t i = 0; !files.are_lost && i < members.n_awaited && i < VERDICT_NAMED_MAX; i++)
+		problems_add_item(problems, fact_peer("peers", &members.awaited[i]));
+	if (is_inner && copy->is_surveyed)
+		problems_add_fact(problems,
+				  fact_number("machines", 1 + members.n_whole + members.n_usable));
+	/* Otherwise the path may show another version, whose file must not be removed. */
+	if (folder->is_alone && copy->is_usable)
+		problems_add_fact(problems,
+				  fact_text("path", path_of(folder->name, &files.named[0]).s));
+	return 0;
+}
+
+static int report_present(void *arg, const struct partial_copy *copy)
+{
+	struct report *report = arg;
+	struct folder folder = { .copy = copy };
+	struct hole_list holes;
+	struct hole hole;
+	struct cid block;
+	int r = 0;
+
+	report->has_versions = true;
+	holes_list(report->txn, &copy->cid, &holes);
+	while (r >= 0 && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		r = cid_set_add(&report->present_holes, &block);
+	}
+	if (r < 0 || ++report->n_present > NAMES_MAX)
+		return r < 0 ? r : 0;
+	r = read_folder(report->txn, &folder);
+	if (r == 0)
+		r = report_files(report, &folder, PROBLEM_FILES_MISSING);
+	return r < 0 ? r : report_files(report, &folder, PROBLEM_FILES_AWAITED);
+}
+
+static int count_earlier(void *arg, const struct partial_copy *copy)
+{
+	struct report *report = arg;
+	struct path *path = &report->earlier_path;
+	struct hole_list holes;
+	struct hole hole;
+	struct cid block;
+
+	report->has_versions = true;
+	holes_list(report->txn, &copy->cid, &holes);
+	for (unsigned i = 0; i < EARLIER_HOLES_MAX && holes_next(&holes, &hole); i++) {
+		hole_cid(&hole, &block);
+		if (cid_set_has(&report->present_holes, &block))
+			continue;
+		if (!*path->s)
+			snprintf(path->s, sizeof(path->s), "%.*s", (int)hole.path_len, hole.path);
+		report->n_earlier++;
+		break;
+	}
+	return 0;
+}
+
+static int note_other_pin(void *arg, const struct partial_copy *copy)
+{
+	((struct report *)arg)->has_other_pins = true;
+	return 1;
+}
+
+/* A block that Kubo still has in a bad state needs a remedy of its own. */
+static void drop_damaged_blocks(const struct report *report)
+{
+	const struct problem *blocks = problems_find(report->problems, PROBLEM_BLOCKS_DAMAGED);
+	struct kubo_damage damage;
+	struct hole_facts facts;
+	struct cid block;
+
+	if (!blocks || report->has_other_pins)
+		return;
+	for (size_t i = 0; kubo_damage_at(i, &damage); i++) {
+		kubo_damage_cid(&damage, &block);
+		if (damage.kind != KUBO_DAMAGE_MISSING ||
+		    holes_find(report->txn, &block, &facts) < 0)
+			return;
+	}
+	problems_remove(report->problems, (size_t)(blocks - report->problems->all));
+}
+
+static int report_all(struct report *report)
+{
+	int r = damaged_each_copy(report->txn, DAMAGED_PRESENT, report_present, report);
+
+	if (r == 0)
+		r = damaged_each_copy(report->txn, DAMAGED_EARLIER, count_earlier, report);
+	if (r < 0 || !report->has_versions)
+		return r;
+	if (report->n_present > NAMES_MAX)
+		problems_add(report->problems, PROBLEM_MORE_FILES_MISSING,
+			     fact_number("name_count", report->n_present - NAMES_MAX));
+	if (report->n_earlier > 0)
+		problems_add(report->problems, PROBLEM_EARLIER_FILES_MISSING,
+			     fact_number("versions", report->n_earlier),
+			     fact_text("path", report->earlier_path.s));
+	r = damaged_each_copy(report->txn, DAMAGED_OTHER, note_other_pin, report);
+	drop_damaged_blocks(report);
+	return r;
+}
+
+void losses_problems(struct cluster *cluster, struct problems *problems)
+{
+	struct report report = { .cluster = cluster, .problems = problems };
+	struct store_txn *txn;
+	const int r = store_read(cluster->opt.store, &txn);
+
+	problems_fail(problems, r);
+	if (r < 0)
+		return;
+	report.txn = txn;
+	cid_set_init(&report.present_holes);
+	problems_fail(problems, report_all(&report));
+	cid_set_deinit(&report.present_holes);
+	store_read_end(txn);
+}
