@@ -14,10 +14,12 @@
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/record_ages.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/replace.h"
+#include "tests/sim/world/tally.h"
 
 #define CID_END_LENGTH 8 /* as in the suffix of a name */
 
@@ -66,6 +68,7 @@ static void check_block(void *root, const struct cid *cid, const struct buf *byt
 	const struct node *node = node_of(fiber_machine());
 	const struct block_copy *copy = node_copy(node, cid);
 
+	tally(copy->spoiled != 0 ? COPY_UNSCRUBBED : RULE_COPY);
 	if (copy->spoiled != 0 ||
 	    (copy->state == BLOCK_INTACT && node_is_durable(node, copy->stored)))
 		return;
@@ -152,6 +155,7 @@ static int inspect(struct daemon *daemon, void *arg)
 
 	follow_scrub(view, cluster_tracker(daemon->cluster));
 	need(store_read(daemon->store, &txn) == 0);
+	record_ages_check(txn);
 	list_copies(txn, &view->copies);
 	each_item (struct copy, copy, &view->copies) {
 		struct partial_copy partial;
@@ -297,6 +301,16 @@ bool copies_include(struct machine *machine, const struct cid *root)
 	return false;
 }
 
+bool copies_is_wanted(struct machine *machine, const struct cid *root)
+{
+	const struct buf *copies = look_at(machine);
+
+	each_item (const struct copy, copy, copies)
+		if (cid_equal(&copy->root, root))
+			return true;
+	return false;
+}
+
 bool copies_is_usable(struct machine *machine, const struct cid *root)
 {
 	const struct buf *copies = look_at(machine);
@@ -335,16 +349,6 @@ struct cid copies_root_of(struct machine *machine, const struct cid *pinned)
 	return query.root;
 }
 
-static bool counts_elsewhere(const struct machine *machine, const struct cid *root)
-{
-	each_machine (other)
-		if (other != machine && is_member(other) && !peer_is_on_demand(other))
-			each_item (const struct copy, copy, &views[other->index].copies)
-				if (copy->counts && cid_equal(&copy->root, root))
-					return true;
-	return false;
-}
-
 static void maybe_choose(void *arg, const struct cid *cid, const struct buf *bytes)
 {
 	struct search *search = arg;
@@ -358,10 +362,8 @@ bool copies_choose_block(struct machine *machine, struct cid *ret)
 {
 	struct search search = { .node = node_of(machine) };
 
-	copies_check();
-	each_item (const struct copy, copy, &views[machine->index].copies)
-		if (copy->counts && counts_elsewhere(machine, &copy->root))
-			blocks_visit_tree(&copy->root, maybe_choose, &search);
+	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		blocks_visit_tree(&pin->cid, maybe_choose, &search);
 	if (search.n_found > 0)
 		cid_copy(ret, &search.block);
 	return search.n_found > 0;

@@ -36,14 +36,17 @@ unsigned copies_count(struct machine *machine, const struct cid *block);
 /* Returns whether the copy of the tree @root counts on @machine. */
 bool copies_include(struct machine *machine, const struct cid *root);
 
+/* Returns whether @root is allocated to @machine, or kept there. */
+bool copies_is_wanted(struct machine *machine, const struct cid *root);
+
 /* Returns whether @machine has a partial copy of @root that is usable (store/holes.h). */
 bool copies_is_usable(struct machine *machine, const struct cid *root);
 
 /* Returns the tree that Kubo's pin of @pinned protects: the copy whose frame it is, or itself. */
 struct cid copies_root_of(struct machine *machine, const struct cid *pinned);
 
-/* Lets the seed choose an intact block of a copy that counts both on @machine and on another
- * member. Returns false if there is none. */
+/* Lets the seed choose an intact block that the Kubo of @machine pins. Returns false if there is
+ * none. */
 bool copies_choose_block(struct machine *machine, struct cid *ret);
 
 /* Returns the word for @state in a story. */

@@ -12,6 +12,7 @@
 
 #include "tests/sim/world/system/machine.h"
 #include "types/cid.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 #define NAME_BYTES 200 /* the size of a name or a path, with its zero */
@@ -90,6 +91,9 @@ int files_list_past(struct machine *machine, const char *time, struct buf *ret);
  */
 bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name);
 
+/* Returns whether the machine has a record of the version @cid (store/records.h). */
+bool files_has_record(struct machine *machine, const struct cid *cid);
+
 /* As the argument @seen of files_write: the user has not read the file. */
 #define FILES_UNREAD 0
 
@@ -145,6 +149,12 @@ int files_reset(struct machine *machine);
 /* Returns whether health/ready is 1, and replaces the contents of @ret_problems by the text of
  * health/problems, with a zero. */
 int files_check_health(struct machine *machine, struct buf *ret_problems);
+
+/* Returns whether health/problems has a problem of this @kind. */
+bool files_has_problem(struct machine *machine, enum problem_kind kind);
+
+/* Writes "@copies @name" to status/copies. */
+int files_choose_copies(struct machine *machine, const char *name, const char *copies);
 
 /* Writes @kind to health/dismiss. Returns 0, or -ENOENT if there is no such problem. */
 int files_dismiss(struct machine *machine, const char *kind);

@@ -9,10 +9,12 @@
 #include "cluster/pins/damaged.h"
 #include "cluster/safety/dismissals.h"
 #include "daemon/daemon_internal.h"
+#include "folders/copies/folder_copies.h"
 #include "folders/folders.h"
 #include "store/export.h"
 #include "store/history.h"
 #include "store/past.h"
+#include "store/records.h"
 #include "tests/sim/world/files_internal.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
@@ -110,6 +112,22 @@ static int is_pinned(struct daemon *daemon, void *arg)
 bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name)
 {
 	return files_call(machine, is_pinned, &(struct named_cid){ cid, name }) == 1;
+}
+
+static int has_record(struct daemon *daemon, void *cid)
+{
+	struct store_txn *txn;
+	int status;
+
+	need(store_read(daemon->store, &txn) == 0);
+	status = records_of_cid(txn, *(const struct cid **)cid).status;
+	store_read_end(txn);
+	return status == 0;
+}
+
+bool files_has_record(struct machine *machine, const struct cid *cid)
+{
+	return files_call(machine, has_record, &cid) == 1;
 }
 
 /* ---- state/, status/ and health/ ---- */
@@ -261,6 +279,42 @@ int files_check_health(struct machine *machine, struct buf *ret_problems)
 {
 	buf_reset(ret_problems);
 	return files_call(machine, check_health, ret_problems);
+}
+
+static int has_problem(struct daemon *daemon, void *kind)
+{
+	struct problems problems = { .n = 0 };
+	bool is_ready, is_found;
+
+	need(fs_health(daemon->fs, &is_ready, &problems) == 0);
+	is_found = problems_find(&problems, *(enum problem_kind *)kind) != NULL;
+	problems_deinit(&problems);
+	return is_found;
+}
+
+bool files_has_problem(struct machine *machine, enum problem_kind kind)
+{
+	return files_call(machine, has_problem, &kind) == 1;
+}
+
+static int set_copies(struct daemon *daemon, void *text)
+{
+	struct buf lines = BUF_INIT(0);
+	int r;
+
+	need(copies_lines_parse(text, strlen(text), &lines, NULL) >= 0);
+	r = run_request(daemon, folder_copies_change_new(
+				    daemon->folders, item_at(struct copies_line, &lines, 0), 1));
+	buf_deinit(&lines);
+	return r;
+}
+
+int files_choose_copies(struct machine *machine, const char *name, const char *copies)
+{
+	char text[2 * NAME_BYTES];
+
+	snprintf(text, sizeof(text), "%s %s\n", copies, name);
+	return files_call(machine, set_copies, text);
 }
 
 static int dismiss(struct daemon *daemon, void *kind)

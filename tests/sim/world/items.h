@@ -26,3 +26,10 @@ static inline bool names_contain(const struct buf *names, const char *name)
 			return true;
 	return false;
 }
+
+/* Adds @name to such @names, unless they contain it. */
+static inline void names_include(struct buf *names, const char *name)
+{
+	if (!names_contain(names, name))
+		need(buf_append(names, name, strlen(name) + 1) == 0);
+}

@@ -4,14 +4,18 @@
 #include <string.h>
 
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/losses.h"
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/scheduler.h"
+#include "tests/sim/world/tally.h"
 
 #define PROMISE_AFTER (HOUR + MINUTE)
 #define PROMISE_LASTS (7 * DAY - HOUR)
+#define REPORT_TIME_MAX (5 * MINUTE)
 #define BY_DAMAGE (1u << MACHINES_MAX)
 
 struct write {
@@ -23,7 +27,11 @@ struct write {
 
 	/* Rule 1. */
 	bool is_acknowledged;
-	bool is_removed;  /* A user who saw it has tried to remove it. */
+	bool is_shared;    /* Another machine has shown it, so it survives without a sync. */
+	bool is_patch;     /* It needs blocks of the write that it has replaced. */
+	bool is_displaced; /* An import of this period may have put it into an earlier version. */
+	const struct machine *importer; /* whose import of this period has to bring it back */
+	bool is_removed;                /* A user who saw it has tried to remove it. */
 	bool was_dropped; /* In any period, a user has tried to replace or remove it. */
 	/* The time_passed at which its folder was removed by a user who may not have been able to
 	 * fetch it, or 0. It may then survive only in an earlier version. */
@@ -39,7 +47,7 @@ struct write {
 	bool is_gone;                         /* All machines have agreed that it is gone. */
 	const struct machine *folder_remover; /* who has removed its folder, or NULL */
 	bool was_moved;                       /* In any period, a user has tried to move it. */
-	bool may_return; /* The manual allows that it comes back in this period. */
+	enum counter may_return; /* the exception by which it may come back in this period */
 
 	/* Rule 5. The times are as time_passed gives them. */
 	bool is_present;        /* The tree of the last agreement has it. */
@@ -53,15 +61,23 @@ struct machine_facts {
 	bool was_reset;         /* It has lost its pinset in this period, and fetches it again. */
 	unsigned backup_period; /* when its backup was taken */
 	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
+	struct buf versions; /* struct shown: its earlier versions at the end of @versions_period */
+	unsigned versions_period;
 };
 
 static struct buf writes;
 static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
-static unsigned forgetting_period;      /* the last period in which an edit forgot an actor, or 0 */
-static bool has_full_disk;              /* in this period */
-static bool has_trouble;
+static int64_t period_began;            /* as time_passed gives it */
+/* The names of the folders that have forgotten an actor, in this period and in any. */
+static struct buf forgetting_now, forgetting_ever;
+/* The names of the folders that may show an older version in this period, because of a loss. */
+static struct buf set_back;
+static bool has_destruction, has_import; /* in this period */
+static bool has_full_disk;               /* in this period */
+static bool has_trouble, was_any_reset;
+static bool is_agreeing; /* The judge is checking the tree of an agreement. */
 /* The machine whose backup has been restored in this period, or NULL. Any machine can show the
  * restored version until the merge. */
 static const struct machine *restored;
@@ -112,7 +128,8 @@ static void allow_restored_writes(void)
 	each_item (struct write, write, &writes) {
 		if (write->period > source->backup_period)
 			continue;
-		write->may_return |= is_any || write->author == restored || write->was_moved;
+		if (is_any || write->author == restored || write->was_moved)
+			write->may_return = SIGHT_RESTORED;
 		write->is_removed |= write->was_dropped;
 	}
 }
@@ -151,6 +168,11 @@ void judge_done_write(int number)
 		judge_done_removal(write->author, write->path, write->replaced);
 }
 
+void judge_note_patch(int write)
+{
+	write_of(write)->is_patch = true;
+}
+
 void judge_attempt_removal(const struct machine *machine, const char *path, int write)
 {
 	write_of(write)->is_removed = true;
@@ -176,7 +198,8 @@ void judge_done_removal(const struct machine *machine, const char *path, int wri
 /* A moved file is a new one, which stays if another user replaces the old one. */
 void judge_attempt_move(const struct machine *machine, int write, const char *to)
 {
-	write_of(write)->may_return = write_of(write)->was_moved = true;
+	write_of(write)->may_return = SIGHT_MOVED;
+	write_of(write)->was_moved = true;
 	places_add(machine, write, to);
 }
 
@@ -221,6 +244,23 @@ void judge_done_sync(const struct machine *machine)
 	facts[machine->index].synced = time_running();
 }
 
+void judge_done_folder_sync(const struct machine *machine, const char *name)
+{
+	if (places_is_old_name(name))
+		return;
+	each_item (const struct write, write, &writes) {
+		if (write->author != machine || write->period != period ||
+		    !write->is_acknowledged || write->was_dropped || write->was_moved ||
+		    write->is_displaced || write->folder_remover || write->endangered ||
+		    strcmp(place_of(write->path).top, name) != 0)
+			continue;
+		tally(RULE_SYNCED);
+		if (!losses_was_held(number_of(write)))
+			wrong("the sync has succeeded, but no holder has write %d",
+			      number_of(write));
+	}
+}
+
 /* ---- what happens to machines ---- */
 
 void judge_note_power_failure(const struct machine *machine)
@@ -228,8 +268,11 @@ void judge_note_power_failure(const struct machine *machine)
 	const int64_t synced = facts[machine->index].synced;
 
 	each_item (struct write, write, &writes) {
-		if (write->author == machine && write->time > synced)
+		if (write->author == machine && write->time > synced && write->is_acknowledged &&
+		    !write->is_shared) {
 			write->is_acknowledged = false;
+			tally(LOST_BY_POWER);
+		}
 		if (write->hidden[machine->index] > synced)
 			write->hidden[machine->index] = 0;
 	}
@@ -268,7 +311,15 @@ void judge_note_restore(const struct machine *source)
 {
 	restored = source;
 	allow_restored_writes();
-	places_exempt(NULL);
+	places_recall_renames();
+	each_item (const struct write, write, &writes)
+		if (write->may_return == SIGHT_RESTORED)
+			places_exempt(place_of(write->path).top);
+}
+
+void judge_note_destruction(void)
+{
+	has_destruction = has_trouble = true;
 }
 
 void judge_note_endangered(int number, const struct machine *dead_disk)
@@ -280,13 +331,16 @@ void judge_note_endangered(int number, const struct machine *dead_disk)
 	write->endangered |=
 	    dead_disk && !is_member(dead_disk) ? 1u << dead_disk->index : BY_DAMAGE;
 	if (write->replaced != NO_WRITE)
-		write_of(write->replaced)->may_return = true;
+		write_of(write->replaced)->may_return = SIGHT_LOSS;
 }
 
 void judge_note_dead_disk(const struct machine *machine)
 {
-	each_item (struct write, write, &writes)
+	each_item (struct write, write, &writes) {
 		write->hidden[machine->index] = 0;
+		if (write->importer == machine)
+			write->importer = NULL;
+	}
 	places_doubt_moves(machine, 0);
 }
 
@@ -302,25 +356,41 @@ void judge_note_return(const struct machine *machine)
 	judge_note_restore(machine);
 }
 
-void judge_note_hole(const char *name)
+void judge_note_hole(const char *name, bool is_root)
 {
 	places_exempt(name);
+	if (is_root)
+		places_recall_renames();
+	if (is_root || has_destruction)
+		names_include(&set_back, name);
 }
 
 /* The user wants the folders as they were, in place of all that the machine has of them now. */
 void judge_note_import(const struct machine *machine)
 {
 	each_item (struct write, write, &writes) {
-		write->is_removed |= may_know(machine, write);
-		write->may_return = true;
+		write->is_displaced |= may_know(machine, write);
+		write->importer = NULL;
 	}
-	places_exempt(NULL);
+	has_import = true;
+	places_doubt_renames();
 	note_folder_change();
 }
 
+void judge_note_imported(const struct machine *machine, const struct shown *file, bool must_return)
+{
+	struct write *write = write_of(file->write);
+
+	write->may_return = SIGHT_IMPORTED;
+	write->importer = must_return ? machine : NULL;
+	places_add(machine, file->write, file->path);
+}
+
+/* Like a dead disk, a reset undoes the changes that no other machine has received. */
 void judge_note_reset(const struct machine *machine)
 {
-	facts[machine->index].was_reset = true;
+	facts[machine->index].was_reset = was_any_reset = true;
+	judge_note_dead_disk(machine);
 	places_recall_renames();
 }
 
@@ -329,57 +399,122 @@ void judge_note_join(const struct machine *machine)
 	places_note_join(machine);
 }
 
-void judge_note_forgetting(void)
+void judge_note_forgetting(const char *name)
 {
-	forgetting_period = period;
+	names_include(&forgetting_now, name);
+	names_include(&forgetting_ever, name);
 }
 
-/* Returns whether a merge may be in doubt about what a version has seen. That needs an actor which
- * was forgotten after the oldest version that any machine has now. */
-static bool may_doubt(void)
+static bool has_reset(void)
 {
-	bool has_old_version = restored != NULL;
-
 	each_machine (machine)
-		has_old_version |= facts[machine->index].was_reset;
-	return forgetting_period == period || (forgetting_period > 0 && has_old_version);
+		if (facts[machine->index].was_reset)
+			return true;
+	return false;
+}
+
+/* Returns whether a merge of the folder @name may be in doubt about what a version has seen. That
+ * needs an actor which was forgotten after the oldest version that any machine has now. */
+static bool may_doubt(const char *name)
+{
+	return places_is_among(restored || has_reset() ? &forgetting_ever : &forgetting_now, name);
+}
+
+bool judge_may_change_under(const struct machine *machine)
+{
+	return has_trouble || has_import || has_reset() || places_any_changed_elsewhere(machine);
 }
 
 /* ---- rule 2 ---- */
 
-void judge_sight(const struct machine *machine, const char *path, int number)
+/* Returns the exception by which @machine may show @write at @place, even if it was removed. */
+static enum counter excuse_sight(const struct machine *machine, const struct write *write,
+				 const struct place *place)
 {
-	const struct write *write = write_of(number);
-	const struct place place = place_of(path);
-
-	if (write->may_return || write->is_awaited || may_doubt())
-		return;
+	if (write->may_return)
+		return write->may_return;
+	if (write->is_awaited || places_is_among(&set_back, place->top))
+		return SIGHT_LOSS;
+	if (may_doubt(place->top))
+		return SIGHT_FORGOTTEN;
 	/* Heads are merged in pairs, so a conflict copy can have bytes that a further head has
 	 * replaced. An unmerged version is not the folder itself. */
-	if (place.is_copy || place.is_unmerged)
-		return;
+	if (place->is_copy || place->is_unmerged)
+		return SIGHT_COPY;
 	/* If another user has changed a removed folder, it stays as that user had it. */
-	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place.top))
+	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place->top))
+		return SIGHT_REMOVED_FOLDER;
+	/* While the history arrives, the machine can show an old version. */
+	if (write->is_gone && facts[machine->index].was_reset && !is_agreeing)
+		return SIGHT_RESET;
+	if (write->is_gone && (!restored || is_agreeing))
+		return COUNTER_NONE;
+	if (write->hidden[machine->index] == 0)
+		return write->is_gone ? SIGHT_RESTORED : COUNTER_NONE;
+	/* Until the merge, the old name of a renamed folder shows the version of another user, and
+	 * the new name lacks the changes that this user has made under the old one. */
+	if ((places_is_old_name(place->top) && places_changed_elsewhere(machine, place->top)) ||
+	    places_changed_under_old_name(machine, place->top))
+		return SIGHT_RENAMED;
+	return COUNTER_NONE;
+}
+
+void judge_sight(const struct machine *machine, const char *path, int number)
+{
+	struct write *write = write_of(number);
+	const struct place place = place_of(path);
+	const bool is_back = write->is_gone || write->hidden[machine->index] != 0;
+	enum counter excuse;
+
+	write->is_shared |= machine != write->author;
+	if (is_back && !excuse_sight(machine, write, &place))
+		losses_look_at_heads();
+	excuse = excuse_sight(machine, write, &place);
+	tally(excuse ? excuse : RULE_SIGHT);
+	if (!is_back)
 		return;
-	/* While the history arrives, the machine can show an old version, and its user can change
-	 * it. */
-	if (write->is_gone && facts[machine->index].was_reset) {
-		places_exempt(NULL);
-		return;
-	}
-	if (write->is_gone && !restored)
+	if (!excuse && write->is_gone)
 		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
 		      machine->name, number, path);
-	if (write->hidden[machine->index] == 0)
-		return;
-	/* Until the merge, the old name of a renamed folder shows the version of another user. */
-	if (places_is_old_name(place.top) && places_changed_elsewhere(machine, place.top))
-		return;
-	/* And the new name lacks the changes that this user has made under the old one. */
-	if (places_changed_under_old_name(machine, place.top))
-		return;
-	wrong("%s sees write %d in %s again, after replacing or removing it", machine->name, number,
-	      path);
+	if (!excuse)
+		wrong("%s sees write %d in %s again, after replacing or removing it", machine->name,
+		      number, path);
+	tally(SIGHT_NEEDED);
+	if (write->is_gone) /* The user can change that old version. */
+		places_exempt(place.top);
+}
+
+/* ---- earlier versions ---- */
+
+static unsigned count_in(const struct buf *tree, const struct write *write)
+{
+	unsigned n = 0;
+
+	each_item (const struct shown, entry, tree)
+		n += entry->write == number_of(write);
+	return n;
+}
+
+/* Each machine reads its versions once for an agreement. */
+static bool is_in_versions_of(struct machine *reader, const struct write *write)
+{
+	struct machine_facts *known = &facts[reader->index];
+
+	if (known->versions_period != period) {
+		known->versions_period = period;
+		buf_reset(&known->versions);
+		buf_each_text (name, places_ever_used())
+			files_read_versions(reader, name, &known->versions);
+	}
+	return count_in(&known->versions, write) > 0;
+}
+
+static bool is_in_any_versions(const struct write *write)
+{
+	each_machine (machine)
+		if (is_member(machine) && is_in_versions_of(machine, write))
+			return true;
+	return false;
 }
 
 /* ---- rule 1 ---- */
@@ -387,27 +522,76 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 /* A write that has not been acknowledged can be lost, and then what it has replaced must stay. */
 static bool is_accounted_for(const struct write *write)
 {
-	if (write->is_readable || write->is_removed || write->is_gone)
+	if (write->is_readable || write->is_removed)
 		return true;
 	each_item (const struct write, later, &writes)
 		if (later->replaced == number_of(write) &&
-		    (later->is_acknowledged || is_accounted_for(later)))
+		    (later->is_acknowledged || later->is_present || is_accounted_for(later)))
 			return true;
 	return false;
 }
 
+static bool reports_unreturned(struct machine *machine)
+{
+	const int64_t deadline = time_running() + REPORT_TIME_MAX;
+
+	while (!files_has_problem(machine, PROBLEM_VERSION_NOT_RETURNED)) {
+		if (time_running() > deadline)
+			return false;
+		wait_for(10 * SECOND);
+	}
+	return true;
+}
+
+/* Returns whether a machine that was reset has @write in a record, and reports that. */
+static bool is_reported_after_reset(const struct write *write)
+{
+	each_machine (machine)
+		if (facts[machine->index].was_reset && is_member(machine) &&
+		    is_in_versions_of(machine, write) && reports_unreturned(machine))
+			return true;
+	return false;
+}
+
+/* Returns the exception by which the tree may lack @write. */
+static enum counter excuse_loss(struct write *write)
+{
+	const int64_t age = time_passed() - period_began;
+
+	if (write->endangered) {
+		write->is_awaited = !write->is_present && !write->is_displaced;
+		return LOST_BY_DESTRUCTION;
+	}
+	if (write->folder_removed != 0) {
+		write->promised_until = write->folder_removed + PROMISE_LASTS;
+		return LOST_WITH_FOLDER;
+	}
+	if (write->is_displaced && !write->importer &&
+	    (age > HOUR || has_full_disk || !peers_keep_records() || is_in_any_versions(write)))
+		return LOST_BY_IMPORT;
+	if (has_reset() && (age > PROMISE_LASTS || is_reported_after_reset(write)))
+		return LOST_BY_RESET;
+	return COUNTER_NONE;
+}
+
 static void check_survival(struct write *write)
 {
-	if (!write->is_acknowledged || is_accounted_for(write))
+	enum counter excuse;
+
+	if (write->is_patch && write->replaced != NO_WRITE)
+		write->endangered |= write_of(write->replaced)->endangered;
+	if (!write->is_acknowledged && !write->importer)
 		return;
-	if (write->endangered) {
-		write->is_awaited = !write->is_present;
+	if (is_accounted_for(write)) {
+		tally(write->importer ? RULE_IMPORTED : RULE_SURVIVAL);
 		return;
 	}
-	if (write->folder_removed == 0)
-		wrong("write %d, which %s saved as %s, is lost", number_of(write),
-		      write->author->name, write->path);
-	write->promised_until = write->folder_removed + PROMISE_LASTS;
+	excuse = excuse_loss(write);
+	if (!excuse)
+		wrong("write %d, which %s saved as %s, is lost%s", number_of(write),
+		      write->author->name, write->path,
+		      write->importer ? ", although the dump has it" : "");
+	tally(excuse);
 }
 
 /* ---- rule 4 ---- */
@@ -424,38 +608,25 @@ static bool follows(int later, int earlier)
 
 /* ---- rule 5 ---- */
 
-static unsigned count_in(const struct buf *tree, const struct write *write)
+/* After a loss or a reset, the only readable version can be a record of another machine. */
+static void check_version(struct write *write, struct machine *reader)
 {
-	unsigned n = 0;
+	const int64_t left = write->promised_until - time_passed();
 
-	each_item (const struct shown, entry, tree)
-		n += entry->write == number_of(write);
-	return n;
-}
-
-static void read_all_versions(struct machine *reader, struct buf *ret)
-{
-	buf_each_text (name, places_ever_used())
-		files_read_versions(reader, name, ret);
-}
-
-static void check_versions(struct machine *reader)
-{
-	struct buf found = BUF_INIT(0);
-
-	each_item (const struct write, write, &writes) {
-		if (write->is_present || write->endangered ||
-		    time_passed() >= write->promised_until)
-			continue;
-		if (found.len == 0)
-			read_all_versions(reader, &found);
-		if (count_in(&found, write) == 0)
-			wrong("write %d of %s should stay for %s more, but %s finds it in no "
-			      "earlier version",
-			      number_of(write), write->path,
-			      duration_text(write->promised_until - time_passed()).s, reader->name);
+	if (write->is_present || left <= 0)
+		return;
+	/* Earlier versions make room for present data. Rule 7 says what stays. */
+	if (has_full_disk || write->endangered) {
+		tally(has_full_disk ? VERSION_FULL_DISK : VERSION_DESTROYED);
+		write->promised_until = 0;
+		return;
 	}
-	buf_deinit(&found);
+	tally(left < 2 * DAY ? RULE_SIXTH_DAY : RULE_VERSION);
+	if (!is_in_versions_of(reader, write) &&
+	    !((losses_are_possible() || was_any_reset) && is_in_any_versions(write)))
+		wrong(
+		    "write %d of %s should stay for %s more, but %s finds it in no earlier version",
+		    number_of(write), write->path, duration_text(left).s, reader->name);
 }
 
 /* ---- the end of a period ---- */
@@ -465,7 +636,7 @@ static void carry_over(struct write *write, const struct buf *tree)
 {
 	const bool was_present = write->period < period && !write->is_gone;
 
-	if (!was_present || write->is_removed || write->may_return)
+	if (!was_present || write->is_removed || write->is_displaced || write->may_return)
 		write->present_since = time_passed();
 	if (write->is_present && time_passed() >= write->present_since + PROMISE_AFTER)
 		write->promised_until = time_passed() + PROMISE_LASTS;
@@ -473,10 +644,12 @@ static void carry_over(struct write *write, const struct buf *tree)
 	write->is_acknowledged = write->is_readable || (write->is_present && write->endangered);
 	if (write->is_readable)
 		write->endangered = 0;
-	write->is_removed = false;
+	write->is_removed = write->is_displaced = false;
+	write->importer = NULL;
 	write->folder_removed = 0;
 	write->folder_remover = NULL;
-	write->may_return = count_in(tree, write) > 1; /* A user can remove one of its two names. */
+	/* A user can remove one of its two names. */
+	write->may_return = count_in(tree, write) > 1 ? SIGHT_MOVED : COUNTER_NONE;
 	write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));
 }
@@ -499,37 +672,42 @@ static void find_writes(const struct buf *tree)
 	}
 }
 
+static void begin_period(void)
+{
+	has_trouble = has_full_disk = has_destruction = has_import = false;
+	restored = NULL;
+	buf_reset(&forgetting_now);
+	buf_reset(&set_back);
+	each_machine (machine) {
+		judge_done_sync(machine);
+		facts[machine->index].was_reset = false;
+		has_trouble |= machine->clock_error_ns != 0;
+	}
+	period++;
+	period_began = time_passed();
+}
+
 void judge_agreement(const struct buf *tree, struct machine *reader)
 {
-	if (may_doubt()) {
-		each_item (struct write, write, &writes)
-			write->may_return = true;
-		places_exempt(NULL);
-	}
-	has_trouble = false;
-	restored = NULL;
-	each_machine (machine)
-		facts[machine->index].was_reset = false;
+	tally(RULE_AGREEMENT);
+	is_agreeing = true;
 	each_item (const struct shown, entry, tree) {
+		const struct place place = place_of(entry->path);
+
+		if (may_doubt(place.top))
+			places_exempt(place.top);
 		each_machine (machine)
 			if (entry->write != ENTRY_FOLDER && entry->access == ENTRY_READABLE)
 				judge_sight(machine, entry->path, entry->write);
 	}
+	is_agreeing = false;
 	find_writes(tree);
 	each_item (struct write, write, &writes)
 		check_survival(write);
 	places_check(tree, follows);
 	each_item (struct write, write, &writes)
 		carry_over(write, tree);
-	each_machine (machine) {
-		judge_done_sync(machine);
-		has_trouble |= machine->clock_error_ns != 0;
-	}
-	/* Earlier versions make room for present data. Rule 7 says what stays. */
 	each_item (struct write, write, &writes)
-		if (has_full_disk && !write->is_present)
-			write->promised_until = 0;
-	has_full_disk = false;
-	period++;
-	check_versions(reader);
+		check_version(write, reader);
+	begin_period();
 }

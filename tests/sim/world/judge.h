@@ -1,5 +1,5 @@
 /*
- * The judge knows only what users did and saw. It reads no pins and no stamps.
+ * The judge knows what users did and saw, and what is destroyed (losses.h). It reads no stamps.
  * docs/dev/simulation.md states its rules. settle.c checks the rules 3, 9 and 10, which need no
  * history of the writes. copies.c and reports.c check the rules 6 and 8, which look into the peers.
  *
@@ -27,6 +27,9 @@ const struct machine *judge_author_of(int write);
 int judge_attempt_write(const struct machine *machine, const char *path, int replaced);
 void judge_done_write(int write);
 
+/* The attempted @write changes only a part of the file, so it needs the old blocks. */
+void judge_note_patch(int write);
+
 /* The user removes the file @path, in which they have just seen @write. */
 void judge_attempt_removal(const struct machine *machine, const char *path, int write);
 void judge_done_removal(const struct machine *machine, const char *path, int write);
@@ -48,6 +51,9 @@ void judge_done_folder_rename(void);
 /* An fsync has succeeded. */
 void judge_done_sync(const struct machine *machine);
 
+/* `sync files/@name` has succeeded, so a holder must have what the user has written there. */
+void judge_done_folder_sync(const struct machine *machine, const char *name);
+
 /* ---- what happens to machines ---- */
 
 void judge_note_power_failure(const struct machine *machine);
@@ -68,6 +74,9 @@ void judge_note_backup(const struct machine *machine);
 /* The backup of @source is restored or cloned. */
 void judge_note_restore(const struct machine *source);
 
+/* Something is destroyed, or an import brings back content that may be gone. */
+void judge_note_destruction(void);
+
 /* A destruction has endangered @write (losses.h). @dead_disk is as for losses_end. */
 void judge_note_endangered(int write, const struct machine *dead_disk);
 
@@ -78,10 +87,13 @@ void judge_note_dead_disk(const struct machine *machine);
 void judge_note_return(const struct machine *machine);
 
 /* A version of the folder @name lacks a block that is gone. */
-void judge_note_hole(const char *name);
+void judge_note_hole(const char *name, bool is_root);
 
 /* A dump may have been imported on the machine, which sets all folders back. */
 void judge_note_import(const struct machine *machine);
+
+/* That dump has @file. With @must_return, the import has to bring it back. */
+void judge_note_imported(const struct machine *machine, const struct shown *file, bool must_return);
 
 /* The user of the machine has run `rm -r state`. */
 void judge_note_reset(const struct machine *machine);
@@ -90,13 +102,16 @@ void judge_note_reset(const struct machine *machine);
  * cluster's get a suffix. */
 void judge_note_join(const struct machine *machine);
 
-/* An edit has forgotten an actor, because its folder has reached the limit. */
-void judge_note_forgetting(void);
+/* An edit has forgotten an actor, because the folder @name has reached the limit. */
+void judge_note_forgetting(const char *name);
 
 /* ---- what users see ---- */
 
 /* @machine shows @write at @path. */
 void judge_sight(const struct machine *machine, const char *path, int write);
+
+/* Returns whether what @machine shows can change without a step of its own user. */
+bool judge_may_change_under(const struct machine *machine);
 
 /* All machines show @tree, an array of struct shown. This ends the period. The earlier versions are
  * read on @reader. */

@@ -8,6 +8,7 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/scheduler.h"
+#include "tests/sim/world/tally.h"
 #include "types/time_name.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -25,13 +26,22 @@ struct state {
 };
 
 static struct holder {
-	bool is_watched, has_full_disk;
+	bool is_watched, has_unknown_states, has_full_disk;
 	struct buf states;
 } holders[MACHINES_MAX];
 
 void keeping_watch(const struct machine *holder)
 {
 	holders[holder->index].is_watched = true;
+}
+
+void keeping_end(void)
+{
+	each_machine (machine) {
+		holders[machine->index].is_watched = false;
+		holders[machine->index].has_unknown_states = true;
+		buf_reset(&holders[machine->index].states);
+	}
 }
 
 void keeping_note_full_disk(const struct machine *holder)
@@ -42,7 +52,9 @@ void keeping_note_full_disk(const struct machine *holder)
 void keeping_note_complete(const struct pin *pin, int64_t time_ns)
 {
 	struct holder *holder = &holders[fiber_machine()->index];
-	struct state state = { .completed = time_ns, .seen = time_ns, .is_first = true };
+	struct state state = { .completed = time_ns,
+			       .seen = time_ns,
+			       .is_first = !holder->has_unknown_states };
 	struct version_info info;
 
 	version_info_read(pin, &info);
@@ -165,6 +177,7 @@ static unsigned each_promised(void (*check)(struct machine *machine, const struc
 			/* The transaction that has completed a state can still be running. */
 			if (state.completed > now - SECOND || !is_promised(holder, &state, now))
 				continue;
+			tally(RULE_STATE);
 			check(machine, &state);
 			n_earlier += state.seen != now;
 		}

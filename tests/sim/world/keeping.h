@@ -15,6 +15,9 @@
 /* Applies the rule to @holder from now on. Its clock must stay right, and its power on. */
 void keeping_watch(const struct machine *holder);
 
+/* Ends the rule on all holders. After the next keeping_watch, it applies to later states. */
+void keeping_end(void);
+
 /* The running peer has completed @pin at the Unix time @time_ns. */
 void keeping_note_complete(const struct pin *pin, int64_t time_ns);
 

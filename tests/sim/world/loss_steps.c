@@ -1,5 +1,6 @@
 #include "tests/sim/world/loss_steps.h"
 
+#include "tests/sim/world/causes.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/losses.h"
@@ -7,6 +8,7 @@
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/tally.h"
 
 static bool is_awaited[MACHINES_MAX];
 
@@ -83,6 +85,7 @@ void destroy_cache(struct machine *machine)
 
 	tell("the Kubo of %s loses its whole repository", machine->name);
 	judge_note_trouble();
+	causes_note_outage();
 	node_stop(node);
 	losses_begin();
 	node_wipe(node);
@@ -99,6 +102,7 @@ void destroy_machine(struct machine *machine)
 		cut_power(machine);
 	tell("the machine of %s is gone", machine->name);
 	is_awaited[machine->index] = true;
+	causes_note_outage();
 	judge_note_backup(machine);
 	losses_begin();
 	set_member(machine, false);
@@ -112,6 +116,7 @@ void revive_machine(struct machine *machine)
 	is_awaited[machine->index] = false;
 	set_member(machine, true);
 	judge_note_trouble();
+	tally(RULE_RETURN);
 	judge_note_return(machine);
 	mend(machine);
 }

@@ -162,6 +162,7 @@ static struct reach *survey(void)
 void losses_begin(void)
 {
 	has_destroyed = true;
+	judge_note_destruction();
 	before = survey();
 }
 
@@ -176,6 +177,54 @@ void losses_end(const struct machine *dead_disk)
 			judge_note_endangered(write, dead_disk);
 	free(before);
 	free(after);
+}
+
+bool losses_was_held(int write)
+{
+	struct reach *reaches = survey();
+	const bool was_held = reaches[write].was_held;
+
+	free(reaches);
+	return was_held;
+}
+
+bool losses_note_import(const struct top *head)
+{
+	each_machine (machine)
+		node_mark_pinned(node_of(machine));
+	if (safety_of_tree(&head->version) == PROTECTED)
+		return true;
+	has_destroyed = true;
+	judge_note_destruction();
+	return false;
+}
+
+enum head_holes losses_look_at_heads(void)
+{
+	static struct buf heads;
+	enum head_holes worst = HEADS_ARE_WHOLE;
+
+	buf_reset(&heads);
+	each_machine (machine)
+		if (has_destroyed && is_member(machine) && peer_of(machine) &&
+		    machine->syncs_until_freeze == 0)
+			files_list_heads(machine, &heads);
+	each_item (const struct top, head, &heads) {
+		if (!losses_has_hole(&head->version))
+			continue;
+		judge_note_hole(head->name, losses_is_gone(&head->version));
+		if (worst != HEAD_LACKS_ROOT)
+			worst = losses_is_gone(&head->version) ? HEAD_LACKS_ROOT : HEAD_LACKS_BLOCK;
+	}
+	return worst;
+}
+
+bool losses_had_hole(void)
+{
+	each_item (const struct cid, root, &versions)
+		if (has_destroyed && losses_has_hole(root))
+			return true;
+	return false;
 }
 
 /* ---- what is behind a hole ---- */
@@ -195,8 +244,8 @@ static bool has_rotted(const struct cid *folder, const struct cid *file)
 }
 
 /* @hole is the first gone folder above the entry, or NULL. */
-static void list_unreadable(const struct cid *cid, const char *path, const struct cid *hole,
-			    struct buf *ret)
+static void list_entries(const struct cid *cid, const char *path, const struct cid *hole,
+			 struct buf *ret)
 {
 	struct shown entry = { .write = write_in(cid), .access = ENTRY_HOLE };
 	const bool is_hole =
@@ -211,8 +260,9 @@ static void list_unreadable(const struct cid *cid, const char *path, const struc
 		entry.access = has_rotted(hole, cid) ? ENTRY_BEHIND_ROT : ENTRY_BEHIND_HOLE;
 	else if (is_hole)
 		hole = cid;
-	if (hole)
-		item_add(ret, &entry);
+	else
+		entry.access = ENTRY_READABLE;
+	item_add(ret, &entry);
 	if (entry.write != ENTRY_FOLDER)
 		return;
 	for (struct dag_links links = blocks_links(cid); blocks_next_link(&links, &link, &child);) {
@@ -220,11 +270,22 @@ static void list_unreadable(const struct cid *cid, const char *path, const struc
 
 		need(snprintf(below, sizeof(below), "%s/%.*s", path, (int)link.name_len,
 			      link.name) < NAME_BYTES);
-		list_unreadable(&child, below, hole, ret);
+		list_entries(&child, below, hole, ret);
 	}
+}
+
+void losses_list_all(const struct top *top, struct buf *ret)
+{
+	list_entries(&top->version, top->name, NULL, ret);
 }
 
 void losses_list_unreadable(const struct top *top, struct buf *ret)
 {
-	list_unreadable(&top->version, top->name, NULL, ret);
+	struct buf all = BUF_INIT(0);
+
+	losses_list_all(top, &all);
+	each_item (const struct shown, entry, &all)
+		if (entry->access != ENTRY_READABLE)
+			item_add(ret, entry);
+	buf_deinit(&all);
 }

@@ -18,8 +18,27 @@ void losses_note_version(const struct cid *root);
 void losses_begin(void);
 void losses_end(const struct machine *dead_disk);
 
-/* Returns whether the run has destroyed anything. */
+/* An import makes @head a present version. Returns whether pins protect all its blocks. */
+bool losses_note_import(const struct top *head);
+
+/* Returns whether the run has destroyed anything, or has imported unprotected content. */
 bool losses_are_possible(void);
+
+/* What the present versions of the running members lack, in ascending order. */
+enum head_holes {
+	HEADS_ARE_WHOLE,
+	HEAD_LACKS_BLOCK,
+	HEAD_LACKS_ROOT,
+};
+
+/* Looks for such holes, and tells the judge in which folders they are. */
+enum head_holes losses_look_at_heads(void);
+
+/* Returns whether any version that a peer has known lacks a block, because of such a step. */
+bool losses_had_hole(void);
+
+/* Returns whether a holder has had the file of @write. */
+bool losses_was_held(int write);
 
 bool losses_is_gone(const struct cid *block);
 
@@ -33,3 +52,6 @@ bool losses_find_healable(const struct machine *machine, const struct cid *root,
 /* Appends a struct shown to @ret for each file and folder of @top that a gone block makes
  * unreadable. */
 void losses_list_unreadable(const struct top *top, struct buf *ret);
+
+/* Does the same for all its files and folders. */
+void losses_list_all(const struct top *top, struct buf *ret);

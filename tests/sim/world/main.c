@@ -23,6 +23,7 @@
 #include "tests/sim/world/system/ciphers.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
+#include "tests/sim/world/tally.h"
 #include "util/container.h"
 
 #define USUAL_SEEDS 4
@@ -35,9 +36,12 @@
 
 static const char usage[] =
     "Usage:\n"
-    "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
-    "  world RUN SEED --ciphers prints the same story, with real signatures and ciphers\n"
+    "  world RUN SEED           prints the story of one run\n"
+    "    --logs                 adds the logs of the peers\n"
+    "    --ciphers              uses real signatures and ciphers\n"
     "  world --test RUN         tests several seeds, every fourth twice, and prints TAP\n"
+    "  world --cover RUN        does the same, and fails if a rule has never applied\n"
+    "  world --sweep RUN        runs each seed once, and prints a line for each failure\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
     "RUN is `random`, `disks`, `attack`, `raft`, `household`, `year`, or the name of a scenario.\n"
     "PINFS_SIM_KEEP=1 keeps the disks of the machines.\n"
@@ -186,6 +190,7 @@ static bool test(char *program, const struct scenario *scenario, uint64_t seed, 
 	struct outcome first = run_apart(program, scenario, seed, false), second = { 0 };
 	const char *failure = find_failure(scenario, &first);
 
+	tally_add_story((const char *)first.story.data);
 	if (!failure && repeats) {
 		second = run_apart(program, scenario, seed, true);
 		if (strcmp((char *)first.story.data, (char *)second.story.data) != 0)
@@ -212,7 +217,7 @@ static uint64_t setting(const char *variable, uint64_t usual)
 	return text ? strtoull(text, NULL, 10) : usual;
 }
 
-static int test_seeds(char *program, const struct scenario *scenario)
+static int test_seeds(char *program, const struct scenario *scenario, bool needs_all_rules)
 {
 	const uint64_t first = setting("PINFS_SIM_FIRST", 1);
 	const uint64_t n = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
@@ -220,8 +225,44 @@ static int test_seeds(char *program, const struct scenario *scenario)
 
 	for (uint64_t seed = first; seed < first + n; seed++)
 		have_passed &= test(program, scenario, seed, (seed - first) % REPEAT_ONE_IN == 0);
-	printf("1..%" PRIu64 "\n", n);
+	tally_print("# ");
+	if (needs_all_rules) {
+		const char *unused = tally_find_unused_rule();
+
+		printf("%s %" PRIu64 " - each rule has applied\n", unused ? "not ok" : "ok", n + 1);
+		if (unused)
+			printf("# The rule %s has never applied.\n", unused);
+		have_passed &= !unused;
+	}
+	printf("1..%" PRIu64 "\n", n + needs_all_rules);
 	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int sweep_seeds(char *program, const struct scenario *scenario)
+{
+	const uint64_t first = setting("PINFS_SIM_FIRST", 1);
+	const uint64_t n = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
+	unsigned n_failed = 0;
+
+	for (uint64_t seed = first; seed < first + n; seed++) {
+		struct outcome outcome = run_apart(program, scenario, seed, false);
+		const char *verdict = strstr((const char *)outcome.story.data, "WRONG: ");
+
+		tally_add_story((const char *)outcome.story.data);
+		if (!verdict)
+			verdict = last_lines(&outcome, 1);
+		if (outcome.code != EXIT_SUCCESS) {
+			printf("seed %" PRIu64 ": %s%.*s\n", seed,
+			       outcome.code == EXIT_FAULT ? "" : "CRASH: ",
+			       (int)strcspn(verdict, "\n"), verdict);
+			fflush(stdout);
+			n_failed++;
+		}
+		buf_deinit(&outcome.story);
+	}
+	tally_print("");
+	printf("%u of %" PRIu64 " seeds have failed\n", n_failed, n);
+	return n_failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 static int test_scenarios(char *program)
@@ -235,26 +276,33 @@ static int test_scenarios(char *program)
 	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static int refuse_arguments(void)
+{
+	fputs(usage, stderr);
+	return 2;
+}
+
 int main(int argc, char **argv)
 {
-	const bool is_test = argc == 3 && strcmp(argv[1], "--test") == 0;
-	const bool shows_logs = argc == 4 && strcmp(argv[3], "--logs") == 0;
-	const bool has_real_ciphers = argc == 4 && strcmp(argv[3], "--ciphers") == 0;
-	const struct scenario *scenario = NULL;
+	const struct scenario *scenario = argc == 3 ? find_scenario(argv[2]) : NULL;
 
 	if (argc == 2 && strcmp(argv[1], "--scenarios") == 0)
 		return test_scenarios(argv[0]);
-	if (argc == 3 || shows_logs || has_real_ciphers)
-		scenario = find_scenario(argv[is_test ? 2 : 1]);
-	if (!scenario) {
-		fputs(usage, stderr);
-		return 2;
+	if (scenario && strcmp(argv[1], "--test") == 0)
+		return test_seeds(argv[0], scenario, false);
+	if (scenario && strcmp(argv[1], "--cover") == 0)
+		return test_seeds(argv[0], scenario, true);
+	if (scenario && strcmp(argv[1], "--sweep") == 0)
+		return sweep_seeds(argv[0], scenario);
+	if (argc < 3 || !(scenario = find_scenario(argv[1])))
+		return refuse_arguments();
+	for (int i = 3; i < argc; i++) {
+		if (strcmp(argv[i], "--logs") == 0)
+			details_show();
+		else if (strcmp(argv[i], "--ciphers") == 0)
+			ciphers_use_real();
+		else
+			return refuse_arguments();
 	}
-	if (is_test)
-		return test_seeds(argv[0], scenario);
-	if (shows_logs)
-		details_show();
-	if (has_real_ciphers)
-		ciphers_use_real();
 	return run(scenario, strtoull(argv[2], NULL, 10));
 }

@@ -2,7 +2,7 @@
 world_wraps = []
 foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
-                  'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
+                  'kubo_local_listener', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
                   'process_return_memory', 'store_copy_update', 'store_verify',
@@ -16,9 +16,9 @@ world = executable('world',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
   'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'peer.c', 'places.c', 'random_run.c',
-  'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'frame_scenarios.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
-  'files_state.c', 'loss_steps.c', 'losses.c',
-  'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
+  'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
+  'causes.c', 'dumps.c', 'files_state.c', 'loss_steps.c', 'losses.c', 'random_end.c', 'random_users.c', 'record_ages.c', 'tally.c',
+  'frame_scenarios.c', 'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
@@ -28,10 +28,12 @@ test('world_attack', world, args: ['--test', 'attack'], env: { 'PINFS_SIM_SEEDS'
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
 # Only CI runs these, on the build without a sanitizer.
-foreach run : [['random', '101'], ['random', '116'], ['raft', '101'], ['attack', '101']]
+foreach run : [['raft', '101'], ['attack', '101']]
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
     env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 endforeach
+test('world_all_rules', world, args: ['--cover', 'random'], env: { 'PINFS_SIM_FIRST': '101', 'PINFS_SIM_SEEDS': '30' },
+  suite: 'more_seeds', priority: 1, protocol: 'tap', timeout: 1200)
 test('world_household', world, args: ['--test', 'household'], env: { 'PINFS_SIM_SEEDS': '1' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 
 test('world_linearizable', executable('test_linearizable', 'test_linearizable.c', 'linearizable.c', 'system/chance.c', 'system/replace.c',

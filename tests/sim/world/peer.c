@@ -10,6 +10,7 @@
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/init.h"
+#include "daemon/kubo_local.h"
 #include "ipfs/kubo_damage.h"
 #include "store/verify.h"
 #include "tests/sim/world/items.h"
@@ -64,6 +65,12 @@ void peers_configure(json_t *settings)
 	further_settings = settings;
 }
 
+bool peers_keep_records(void)
+{
+	return !json_is_false(
+	    json_object_get(json_object_get(further_settings, "fuse"), "keep_records"));
+}
+
 bool peer_is_on_demand(const struct machine *machine)
 {
 	return peers[machine->index].is_on_demand;
@@ -111,6 +118,12 @@ WRAP("store_verify", int wrapped_store_verify(const struct store_options *option
 	if (stat(path_in(options->folder, "data.mdb").s, &status) < 0 || status.st_size == 0)
 		return -ENOENT;
 	return store_examine(options, depth, ret);
+}
+
+/* The sockets of the real machine say nothing about a simulated one, and listing them is slow. */
+WRAP("kubo_local_listener", uid_t wrapped_listener(unsigned port))
+{
+	return KUBO_NO_OWNER;
 }
 
 /* The free memory of the one heap says nothing about a peer, and measuring it is slow. */
@@ -336,7 +349,7 @@ WRAP("version_vector_forget",
 
 	original_forget(vector, actor, actors_limit ? actors_limit : limit);
 	if (vector->n_seen < before)
-		judge_note_forgetting();
+		judge_note_forgetting(vector->name);
 }
 
 /* ---- joining ---- */

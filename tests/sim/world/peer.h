@@ -18,6 +18,7 @@ bool peers_have_raft(void);
 
 /* Merges @settings into the service.json of the peers that are created from now on. */
 void peers_configure(json_t *settings);
+bool peers_keep_records(void);
 
 /* Creates the configuration of a new peer, or gives a copied folder an identity of its own. All
  * peers have the same secret. */

@@ -6,6 +6,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/scheduler.h"
+#include "tests/sim/world/tally.h"
 
 #define REMOVAL 0
 
@@ -31,6 +32,7 @@ static struct buf namings, renames, exempt_names;
 static bool are_all_exempt;
 
 static struct buf agreed_names, used_names, namesakes;
+static struct buf earlier_namings; /* struct naming: those by users, of earlier periods */
 static struct buf earlier_renames; /* struct rename, of earlier periods */
 
 struct place place_of(const char *path)
@@ -52,12 +54,6 @@ struct place place_of(const char *path)
 	return place;
 }
 
-static void include(struct buf *names, const char *name)
-{
-	if (!names_contain(names, name))
-		need(buf_append(names, name, strlen(name) + 1) == 0);
-}
-
 const struct buf *places_ever_used(void)
 {
 	return &used_names;
@@ -72,7 +68,7 @@ void places_add(const struct machine *machine, int write, const char *path)
 				       .machine = machine };
 
 	item_add(&namings, &naming);
-	include(&used_names, naming.place.top);
+	names_include(&used_names, naming.place.top);
 }
 
 void places_add_removal(const struct machine *machine, const char *path)
@@ -104,7 +100,7 @@ void places_add_rename(const struct machine *machine, const char *from, const ch
 	snprintf(rename.from, sizeof(rename.from), "%s", from);
 	snprintf(rename.to, sizeof(rename.to), "%s", to);
 	item_add(&renames, &rename);
-	include(&used_names, to);
+	names_include(&used_names, to);
 }
 
 void places_confirm_rename(void)
@@ -130,6 +126,13 @@ void places_recall_renames(void)
 	buf_reset(&earlier_renames);
 }
 
+void places_doubt_renames(void)
+{
+	places_recall_renames();
+	each_item (struct rename, rename, &renames)
+		rename->is_certain = false;
+}
+
 void places_doubt_moves(const struct machine *machine, int64_t synced)
 {
 	each_item (struct naming, naming, &namings)
@@ -148,14 +151,14 @@ void places_note_join(const struct machine *machine)
 		if (naming->machine != machine || !names_contain(&agreed_names, top))
 			continue;
 		snprintf(top + strlen(top), NAME_BYTES - strlen(top), ".%s", machine->name);
-		include(&used_names, top);
+		names_include(&used_names, top);
 	}
 }
 
 void places_exempt(const char *name)
 {
 	if (name)
-		include(&exempt_names, name);
+		names_include(&exempt_names, name);
 	else
 		are_all_exempt = true;
 }
@@ -170,7 +173,7 @@ void places_note_departure(const char *name)
 		if (strcmp(naming->place.top, name) != 0)
 			continue;
 		if (founder && founder != naming->machine)
-			include(&namesakes, name);
+			names_include(&namesakes, name);
 		founder = naming->machine;
 	}
 }
@@ -187,13 +190,13 @@ static void find_aliases(const char *name, struct buf *ret)
 {
 	size_t length_before = 0;
 
-	include(ret, name);
+	names_include(ret, name);
 	while (ret->len > length_before) {
 		length_before = ret->len;
 		each_item (const struct rename, rename, &renames) {
 			if (names_contain(ret, rename->from) || names_contain(ret, rename->to)) {
-				include(ret, rename->from);
-				include(ret, rename->to);
+				names_include(ret, rename->from);
+				names_include(ret, rename->to);
 			}
 		}
 	}
@@ -268,14 +271,35 @@ bool places_changed_elsewhere(const struct machine *machine, const char *name)
 	return false;
 }
 
+bool places_any_changed_elsewhere(const struct machine *machine)
+{
+	buf_each_text (name, &used_names)
+		if (places_changed_elsewhere(machine, name))
+			return true;
+	return false;
+}
+
+bool places_is_among(const struct buf *names, const char *name)
+{
+	buf_each_text (listed, names)
+		if (is_same_folder(listed, name))
+			return true;
+	return false;
+}
+
 /* ---- checking ---- */
 
 static bool is_exempt(const char *name)
 {
-	buf_each_text (exempt, &exempt_names)
-		if (is_same_folder(exempt, name))
+	return are_all_exempt || places_is_among(&exempt_names, name);
+}
+
+static bool has_had_path(const struct buf *history, int write, const struct place *place)
+{
+	each_item (const struct naming, naming, history)
+		if (naming->write == write && strcmp(naming->place.rest, place->rest) == 0)
 			return true;
-	return are_all_exempt;
+	return false;
 }
 
 /* Returns whether @naming explains a file at @place, which may be its conflict copy. */
@@ -312,9 +336,14 @@ static void check_file(const struct shown *file, bool (*follows)(int later, int 
 		is_named = place.is_copy;
 		is_new |= naming->machine != NULL;
 	}
-	if (!is_named)
+	if (is_named && is_new && has_concurrent_write(file->write, &place, follows))
+		tally(RULE_CONFLICT);
+	else if (is_exempt(place.top) && (has_had_path(&namings, file->write, &place) ||
+					  has_had_path(&earlier_namings, file->write, &place)))
+		tally(NAME_NEEDED);
+	else if (!is_named)
 		wrong("write %d is at %s, where no user has put it", file->write, file->path);
-	if (!is_new || !has_concurrent_write(file->write, &place, follows))
+	else
 		wrong("%s is a conflict copy of write %d, but nobody wrote that file at the same "
 		      "time",
 		      file->path, file->write);
@@ -333,13 +362,17 @@ static void check_folder(const char *name)
 void places_check(const struct buf *tree, bool (*follows)(int later, int earlier))
 {
 	each_item (const struct shown, entry, tree) {
-		if (is_exempt(place_of(entry->path).top))
-			continue;
+		const bool is_lenient = is_exempt(place_of(entry->path).top);
+
+		tally(is_lenient ? NAME_LENIENT : RULE_NAME);
 		if (entry->write != ENTRY_FOLDER)
 			check_file(entry, follows);
-		else if (!strpbrk(entry->path, "/~"))
+		else if (!is_lenient && !strpbrk(entry->path, "/~"))
 			check_folder(entry->path);
 	}
+	each_item (const struct naming, naming, &namings)
+		if (naming->machine)
+			item_add(&earlier_namings, naming);
 	buf_reset(&namings);
 	need(buf_append(&earlier_renames, renames.data, renames.len) == 0);
 	buf_reset(&renames);
@@ -347,7 +380,7 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 	buf_reset(&agreed_names);
 	are_all_exempt = false;
 	each_item (const struct shown, entry, tree) {
-		include(&agreed_names, place_of(entry->path).top);
+		names_include(&agreed_names, place_of(entry->path).top);
 		if (entry->write != ENTRY_FOLDER)
 			places_add(NULL, entry->write, entry->path);
 	}

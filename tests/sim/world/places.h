@@ -36,19 +36,29 @@ void places_reuse_name(const char *name);
  * again. */
 void places_recall_renames(void);
 
+/* An import can undo all renames. */
+void places_doubt_renames(void);
+
 /* Records that the moves and renames of @machine since the time @synced may be lost. */
 void places_doubt_moves(const struct machine *machine, int64_t synced);
 
 /* Gives the folders of @machine a suffix where the cluster has their names. */
 void places_note_join(const struct machine *machine);
 
-/* Exempts the folder @name from the rule for this period, or all folders if @name is NULL. */
+/* For this period, lets the writes in the folder @name, or in all folders for NULL, have any of
+ * their former paths, and be conflict copies. */
 void places_exempt(const char *name);
 
 /* The user is about to rename or remove the folder @name. If two users have made a folder of that
  * name in this period, the other one may keep its suffix from now on. */
 void places_note_departure(const char *name);
 bool places_may_keep_suffix(const char *suffixed);
+
+/* Returns whether @names has any name that the folder @name has had in this period. */
+bool places_is_among(const struct buf *names, const char *name);
+
+/* Returns whether a user other than that of @machine has changed anything in this period. */
+bool places_any_changed_elsewhere(const struct machine *machine);
 
 /* Returns whether a user has renamed a folder from @name in this period. */
 bool places_is_old_name(const char *name);

@@ -6,9 +6,13 @@
 
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/keeping.h"
 #include "tests/sim/world/kubo/commands.h"
+#include "tests/sim/world/losses.h"
 #include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/random_end.h"
+#include "tests/sim/world/random_users.h"
 #include "tests/sim/world/reports.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -23,7 +27,7 @@
 /* A full disk leaves no credit, so the budget can delay an overwritten file for this time. */
 #define BUDGET_DELAY_MAX (5 * MINUTE)
 #define CLOCK_ERROR_MAX (400 * DAY)
-#define DUMP_AGE_MAX (45 * MINUTE) /* No version expires sooner. */
+#define LAST_DEATH_ONE_IN 3
 #define RAFT_ONE_IN 6
 #define RPC_ONLY_ONE_IN 4
 #define FEW_ACTORS_ONE_IN 5
@@ -31,176 +35,15 @@
 /* With bad disks, the weights of the steps with the flag DISKS are multiplied by this. */
 #define BAD_DISKS_FACTOR 3
 
-static unsigned n_members, n_folders;
+static unsigned n_members;        /* including a dead one */
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
-static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
-static struct buf made_twice;     /* the names that two users have given to new folders */
-static bool had_wrong_clock, may_collect_garbage, has_long_absences, has_bad_disks;
-static bool had_damage, had_lost_pins, has_clone;
+static bool has_dump, has_bad_disks;
+static char noted_time[TIME_NAME_MAX]; /* the time to which a user will rewind, or "" */
+static struct run_events events;
 
-/* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
-static int64_t choose_duration(int64_t shortest, int64_t longest)
-{
-	unsigned doublings = 0;
-	int64_t low;
-
-	while (shortest << (doublings + 1) <= longest)
-		doublings++;
-	low = shortest << choose(doublings);
-	return roll_between(DICE_PLAN, low, 2 * low);
-}
-
-/* After a long absence, a machine without copies may be unable to store a change, because its base
- * has expired. docs/recovery.md describes that limit. */
 static enum role choose_role(unsigned on_demand_one_in)
 {
-	return !has_long_absences && choose(on_demand_one_in) == 0 ? ON_DEMAND : HOLDER;
-}
-
-/* ---- what users choose ---- */
-
-struct name {
-	char s[NAME_BYTES];
-};
-
-/* Returns a name that no folder has had. */
-static struct name new_folder(void)
-{
-	struct name name;
-
-	snprintf(name.s, sizeof(name.s), "folder%u", ++n_folders);
-	return name;
-}
-
-/* Returns one of the folders that the user sees, or a new name if there is none. A user leaves
- * versions alone that are not merged yet. */
-static struct name any_folder(struct machine *machine)
-{
-	struct buf tops = BUF_INIT(0);
-	struct name name = { "" };
-	unsigned n = 0;
-
-	files_list_tops(machine, &tops);
-	each_item (const struct top, top, &tops)
-		if (!strchr(top->name, '~') && choose(++n) == 0)
-			memcpy(name.s, top->name, sizeof(name.s));
-	buf_deinit(&tops);
-	return n > 0 ? name : new_folder();
-}
-
-/* There are few names, so that users often meet in one file. */
-static struct name any_file_in(const struct name *folder)
-{
-	static const char *const files[] = { "a.txt", "b.txt", "c.txt", "sub/d.txt", "sub/e.txt" };
-	struct name path;
-
-	snprintf(path.s, sizeof(path.s), "%.100s/%s", folder->s, files[choose(ARRAY_LEN(files))]);
-	return path;
-}
-
-static struct name any_file(struct machine *machine)
-{
-	const struct name folder = any_folder(machine);
-
-	return any_file_in(&folder);
-}
-
-/* ---- steps of users ---- */
-
-static void edit(struct machine *machine)
-{
-	if (choose(2))
-		save(machine, any_file(machine).s);
-	else
-		write_file(machine, any_file(machine).s);
-}
-
-static void read_a_file(struct machine *machine)
-{
-	look(machine, any_file(machine).s);
-}
-
-static void remove_a_file(struct machine *machine)
-{
-	remove_file(machine, any_file(machine).s);
-}
-
-static void move_a_file(struct machine *machine)
-{
-	const struct name from = any_file(machine), to = any_file(machine);
-
-	move_file(machine, from.s, to.s);
-}
-
-static void resolve_a_conflict(struct machine *machine)
-{
-	struct buf tree = BUF_INIT(0);
-
-	files_read_tree(machine, any_folder(machine).s, &tree);
-	each_item (const struct shown, entry, &tree) {
-		if (strstr(entry->path, ".conflict-")) {
-			remove_file(machine, entry->path);
-			break;
-		}
-	}
-	buf_deinit(&tree);
-}
-
-/* Sometimes a second user has the same idea. */
-static void make_a_folder(struct machine *machine)
-{
-	const struct name folder = new_folder();
-	struct machine *other = any_member();
-
-	save(machine, any_file_in(&folder).s);
-	if (peer_of(other) && choose(3) == 0) {
-		save(other, any_file_in(&folder).s);
-		need(buf_append(&made_twice, folder.s, strlen(folder.s) + 1) == 0);
-	}
-}
-
-/* Returns whether @name can be one of two new folders that are not merged yet. If a user renames or
- * removes that one, the other one keeps its suffix, as docs/dev/merging.md says. */
-static bool has_unmerged_namesake(struct machine *machine, const char *name)
-{
-	struct buf names = BUF_INIT(0);
-	bool has_suffixed = false;
-
-	if (!names_contain(&made_twice, name))
-		return false;
-	files_list_names(machine, &names);
-	buf_each_text (listed, &names)
-		has_suffixed |=
-		    strncmp(listed, name, strlen(name)) == 0 && listed[strlen(name)] == '~';
-	buf_deinit(&names);
-	return has_suffixed;
-}
-
-/* Returns whether collections may delete the version of the folder @name before @machine has
- * fetched it. A rename can then not be stored, as docs/recovery.md says. */
-static bool may_vanish_unfetched(struct machine *machine, const char *name)
-{
-	struct buf names = BUF_INIT(0);
-	const int r = may_collect_garbage ? files_list_folder(machine, name, &names) : 0;
-
-	buf_deinit(&names);
-	return r < 0 && r != -ENOENT;
-}
-
-static void rename_a_folder(struct machine *machine)
-{
-	const struct name from = any_folder(machine), to = new_folder();
-
-	if (!has_unmerged_namesake(machine, from.s) && !may_vanish_unfetched(machine, from.s))
-		rename_folder(machine, from.s, to.s);
-}
-
-static void remove_a_folder(struct machine *machine)
-{
-	const struct name folder = any_folder(machine);
-
-	if (!has_unmerged_namesake(machine, folder.s))
-		remove_folder(machine, folder.s);
+	return choose(on_demand_one_in) == 0 ? ON_DEMAND : HOLDER;
 }
 
 /* ---- faults ---- */
@@ -285,7 +128,7 @@ static void lose_pins_of_kubo(struct machine *machine)
 {
 	if (machine->is_disk_full)
 		return;
-	had_lost_pins = true;
+	events.had_lost_pins = true;
 	lose_pins(machine, choose(2));
 	if (choose(3) == 0) {
 		wait_for(choose_duration(MILLISECOND, 4 * SECOND));
@@ -295,24 +138,15 @@ static void lose_pins_of_kubo(struct machine *machine)
 	collect_through_peer(machine);
 }
 
-static bool has_damage(const struct machine *machine)
-{
-	return node_last_spoiled(node_of(machine)) != 0;
-}
-
-/* The last intact copy of a block is never damaged: another machine counts a copy with the block,
- * and only one machine has damage at a time. Sometimes pinfs restarts, which empties its cache. */
+/* Sometimes pinfs restarts, which empties its cache. */
 static void damage_a_block(struct machine *machine)
 {
 	static const enum block_state states[] = { BLOCK_MISSING, BLOCK_EMPTY, BLOCK_WRONG };
 	struct cid block;
 
-	each_machine (other)
-		if (has_damage(other))
-			machine = other;
 	if (!copies_choose_block(machine, &block))
 		return;
-	had_damage = true;
+	events.had_damage = true;
 	spoil_block(machine, &block, copies_block_text(&block).s,
 		    states[choose(ARRAY_LEN(states))]);
 	if (choose(3) == 0) {
@@ -325,25 +159,127 @@ static void damage_a_block(struct machine *machine)
 		scrub(machine);
 }
 
-/* Call it before a step that can outlast the intact copies of damaged blocks. */
-static void end_damage(void)
-{
-	each_machine (machine)
-		if (has_damage(machine))
-			settle();
-}
-
-/* The time of the cluster is that of most machines, so only one clock is wrong at a time. */
+/* Sometimes the machine starts with the wrong date. */
 static void change_the_clock(struct machine *machine)
 {
-	int64_t error;
+	const bool restarts = peer_of(machine) && choose(2);
+	const int64_t error = choose_duration(MINUTE, CLOCK_ERROR_MAX);
 
-	set_clocks_right();
-	if (choose(3) == 0)
+	if (choose(3) == 0) {
+		set_clocks_right();
 		return;
-	error = choose_duration(MINUTE, CLOCK_ERROR_MAX);
+	}
+	if (restarts)
+		stop(machine);
 	set_clock_error(machine, choose(2) ? error : -error);
-	had_wrong_clock = true;
+	if (error > events.clock_error_max)
+		events.clock_error_max = error;
+	if (restarts)
+		start(machine);
+}
+
+/* ---- losses ---- */
+
+static void add_block(void *blocks, const struct cid *cid, const struct buf *bytes)
+{
+	if (bytes)
+		item_add(blocks, cid);
+}
+
+/* Chooses a block of the version that @machine shows as @folder. With @is_new, no other member has
+ * the block. Returns false if there is none. */
+static bool choose_block(struct machine *machine, const struct name *folder, bool is_new,
+			 struct cid *ret)
+{
+	struct buf tops = BUF_INIT(0), blocks = BUF_INIT(0);
+	unsigned n = 0;
+
+	files_list_tops(machine, &tops);
+	each_item (const struct top, top, &tops)
+		if (strcmp(top->name, folder->s) == 0 && cid_defined(&top->version))
+			blocks_visit_tree(&top->version, add_block, &blocks);
+	each_item (const struct cid, block, &blocks) {
+		bool is_shared = false;
+
+		each_machine (other)
+			is_shared |= other != machine && node_block(node_of(other), block);
+		if (!(is_new && is_shared) && choose(++n) == 0)
+			cid_copy(ret, block);
+	}
+	buf_deinit(&tops);
+	buf_deinit(&blocks);
+	return n > 0;
+}
+
+static void lose_a_block(struct machine *machine)
+{
+	const struct name folder = any_folder(machine);
+	struct cid block;
+
+	if (!choose_block(machine, &folder, false, &block))
+		return;
+	events.had_damage = true;
+	destroy_block(&block);
+	if (choose(2))
+		notice_damage();
+}
+
+static void lose_a_cache(struct machine *machine)
+{
+	events.had_damage = events.had_lost_pins = true;
+	destroy_cache(machine);
+}
+
+static void cut_an_upload(struct machine *machine)
+{
+	const struct name folder = any_folder(machine);
+	struct cid unsent;
+
+	block_kubo(machine);
+	save(machine, any_file_in(&folder).s);
+	save_large(machine, any_file_in(&folder).s);
+	wait_for(choose_duration(4 * SECOND, 16 * SECOND));
+	if (choose_block(machine, &folder, true, &unsent))
+		send_all_but(machine, folder.s, &unsent);
+}
+
+static bool has_other_holder(const struct machine *machine)
+{
+	each_machine (other)
+		if (other != machine && is_member(other) && !peer_is_on_demand(other))
+			return true;
+	return false;
+}
+
+/* One machine dies in a run, so that raft keeps its quorum. The only holder gets a successor. */
+static void lose_a_machine(struct machine *machine)
+{
+	if (events.dead || (peers_have_raft() && !has_other_holder(machine)))
+		return;
+	if (peer_of(machine) && choose(2))
+		cut_an_upload(machine);
+	events.dead = machine;
+	events.dead_returns = choose(2);
+	if (backed_up == machine)
+		backed_up = NULL;
+	destroy_machine(machine);
+	if (!has_other_holder(machine)) {
+		each_machine (other)
+			if (is_member(other))
+				mend(other);
+		add_member(&machines[n_members++], HOLDER);
+		settle();
+	}
+	for (int i = 0; i < 4; i++) {
+		struct machine *survivor = any_member();
+
+		wait_for(choose_duration(SECOND, 32 * SECOND));
+		if (peer_of(survivor))
+			edit(survivor);
+		if (peer_of(survivor) && !events.dead_returns && is_dead_machine_awaited() &&
+		    choose(6) == 0)
+			remove_peer(survivor, machine);
+	}
 }
 
 /* ---- time ---- */
@@ -355,15 +291,19 @@ static void pause_a_while(struct machine *machine)
 
 static void let_hours_pass(struct machine *machine)
 {
-	settle();
-	sleep_for(choose_duration(HOUR, 6 * DAY));
-	settle();
+	const bool agrees = choose(2);
+
+	if (agrees)
+		settle();
+	sleep_for(choose_duration(HOUR, 12 * DAY));
+	if (agrees)
+		settle();
+	keeping_check();
 }
 
 /* The others go on working, and their earlier versions expire. */
 static void stay_away(struct machine *machine)
 {
-	end_damage();
 	unplug(machine);
 	for (int month = 0; month < 2; month++) {
 		each_machine (other)
@@ -382,6 +322,8 @@ static void expect_quick_arrival(struct machine *machine)
 	int write;
 
 	settle();
+	if (losses_look_at_heads() != HEADS_ARE_WHOLE)
+		return;
 	path = any_file(machine);
 	write = save(machine, path.s);
 	if (write < 0)
@@ -420,37 +362,23 @@ static void take_a_backup(struct machine *machine)
 	save(machine, any_file_in(&folder).s);
 }
 
-static bool has_other_holder(const struct machine *machine)
-{
-	each_machine (other)
-		if (other != machine && is_member(other) && !peer_is_on_demand(other))
-			return true;
-	return false;
-}
-
-/* A step that destroys the state of a machine begins with an agreement, and spares the only holder.
- * Otherwise it could destroy the only copy of a write. */
 static void back_up_or_restore(struct machine *machine)
 {
 	struct machine *revived = backed_up;
 	bool resumes = false;
 
 	if (!backed_up) {
-		end_damage();
 		take_a_backup(machine);
 		return;
 	}
-	settle();
 	if (n_members < MEMBERS_MAX && choose(3) == 0) {
 		revived = &machines[n_members++];
-		has_clone = true;
+		events.has_clone = true;
 		clone_backup(revived, backed_up);
-	} else if (has_other_holder(revived)) {
+	} else {
 		resumes = !memory_has_unconnected_actor(revived) && choose(2);
 		if (!resumes)
 			restore(revived);
-	} else {
-		return;
 	}
 	backed_up = NULL;
 	if (choose(2))
@@ -459,29 +387,31 @@ static void back_up_or_restore(struct machine *machine)
 		resume_snapshot(revived);
 	else
 		start(revived);
-	edit(revived);
+	if (peer_of(revived))
+		edit(revived);
 }
 
-/* The content of an old dump can be gone, and the manual says what an import leaves then. So
- * can that of a version that a collection has deleted, and that is replaced before it is sent
- * again. */
 static void export_or_import(struct machine *machine)
 {
-	if (dump_time == 0 || (may_collect_garbage && time_passed() > dump_time + DUMP_AGE_MAX)) {
-		if (may_collect_garbage)
-			settle();
-		export_pins(machine);
-		dump_time = time_passed();
-	} else {
+	if (has_dump)
 		import_pins(machine);
-		dump_time = 0;
-	}
+	else
+		export_pins(machine);
+	has_dump = !has_dump;
 }
 
-static void reset(struct machine *machine)
+static void note_the_time_or_rewind(struct machine *machine)
 {
-	settle();
-	reset_state(machine);
+	struct buf folders = BUF_INIT(0);
+
+	if (!*noted_time) {
+		keeping_name_time(machine, noted_time);
+		return;
+	}
+	if (files_list_past(machine, noted_time, &folders) == 0 && folders.len > 0)
+		rewind_to(machine, noted_time);
+	*noted_time = '\0';
+	buf_deinit(&folders);
 }
 
 static void add_a_machine(struct machine *member)
@@ -489,7 +419,7 @@ static void add_a_machine(struct machine *member)
 	struct machine *newcomer = &machines[n_members];
 	struct name shared, own;
 
-	if (n_members == MEMBERS_MAX)
+	if (n_members >= MEMBERS_MAX)
 		return;
 	settle();
 	shared = any_folder(member);
@@ -517,8 +447,8 @@ enum step_flags {
 	    1 << 0, /* Each run has only some of these, so that rare pairs meet more often. */
 	ANY_STATE = 1 << 1, /* The pinfs of the machine need not run. */
 	CRDT_ONLY = 1 << 2,
-	COLLECTS = 1 << 3, /* A Kubo collects garbage. */
-	DISKS = 1 << 4,    /* Each run with bad disks has the step. */
+	HARMS = 1 << 3, /* It can harm the disk or the clock of a holder, which ends rule 7. */
+	DISKS = 1 << 4, /* Each run with bad disks has the step. */
 };
 
 static const struct step {
@@ -533,29 +463,40 @@ static const struct step {
 	{ make_a_folder, 15 },
 	{ rename_a_folder, 20, OPTIONAL },
 	{ remove_a_folder, 12, OPTIONAL },
+	{ remove_a_subfolder, 25, OPTIONAL },
+	{ move_a_subfolder, 20, OPTIONAL },
+	{ change_a_part, 40, OPTIONAL },
+	{ sync_a_folder, 25, OPTIONAL },
+	{ choose_copies, 10, OPTIONAL },
+	{ remove_a_hole, 15, OPTIONAL },
 	{ go_offline, 50, ANY_STATE },
 	{ mend, 130, ANY_STATE },
-	{ crash, 25, OPTIONAL },
-	{ crash_while_storing, 30, OPTIONAL },
-	{ lose_power_while_pinning, 15, OPTIONAL | DISKS | COLLECTS },
+	{ crash, 25, OPTIONAL | HARMS },
+	{ crash_while_storing, 30, OPTIONAL | HARMS },
+	{ lose_power_while_pinning, 15, OPTIONAL | DISKS | HARMS },
 	{ restart, 20, OPTIONAL },
 	{ lose_kubo, 20, OPTIONAL },
-	{ run_a_collection, 60, OPTIONAL | ANY_STATE | DISKS | COLLECTS },
-	{ lose_pins_of_kubo, 12, OPTIONAL | DISKS | COLLECTS },
-	{ damage_a_block, 60, OPTIONAL | DISKS | COLLECTS },
+	{ run_a_collection, 60, OPTIONAL | ANY_STATE | DISKS },
+	{ lose_pins_of_kubo, 12, OPTIONAL | DISKS | HARMS },
+	{ damage_a_block, 60, OPTIONAL | DISKS | HARMS },
 	{ scrub, 10, OPTIONAL | DISKS },
-	{ fill_the_disk, 15, OPTIONAL },
-	{ change_the_clock, 20, OPTIONAL | ANY_STATE },
+	{ fill_the_disk, 15, OPTIONAL | HARMS },
+	{ change_the_clock, 20, OPTIONAL | ANY_STATE | HARMS },
 	{ pause_a_while, 25, ANY_STATE },
 	{ let_hours_pass, 16, OPTIONAL | ANY_STATE },
-	{ stay_away, 6, OPTIONAL | ANY_STATE | COLLECTS },
+	{ stay_away, 6, OPTIONAL | ANY_STATE },
 	{ expect_quick_arrival, 8, ANY_STATE },
 	{ read_the_reports, 40 },
 	{ look_for_problems, 15, ANY_STATE },
-	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY },
+	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY | HARMS },
 	{ export_or_import, 25, OPTIONAL },
-	{ reset, 10, OPTIONAL | CRDT_ONLY },
-	{ add_a_machine, 12, OPTIONAL | CRDT_ONLY },
+	{ note_the_time_or_rewind, 15, OPTIONAL },
+	{ reset_state, 15, OPTIONAL | CRDT_ONLY },
+	{ lose_a_block, 20, OPTIONAL | HARMS },
+	{ lose_a_cache, 12, OPTIONAL | ANY_STATE | HARMS },
+	{ cut_an_upload, 15, OPTIONAL },
+	{ lose_a_machine, 12, OPTIONAL | ANY_STATE },
+	{ add_a_machine, 12, OPTIONAL | CRDT_ONLY | HARMS },
 };
 
 static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
@@ -568,8 +509,6 @@ static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
 			     : steps[i].weight;
 		if (has_bad_disks && (steps[i].flags & DISKS))
 			ret[i] = BAD_DISKS_FACTOR * steps[i].weight;
-		has_long_absences |= ret[i] > 0 && steps[i].take == stay_away;
-		may_collect_garbage |= ret[i] > 0 && (steps[i].flags & COLLECTS);
 	}
 }
 
@@ -611,31 +550,10 @@ static void begin(void)
 	for (unsigned i = 1; i < n_members; i++)
 		add_member(&machines[i], choose_role(5));
 	settle();
-	make_a_folder(alice);
-}
-
-static void finish(void)
-{
-	set_clocks_right();
-	settle();
-	/* These reports are true, and last until a user has read them. */
-	each_machine (machine) {
-		if (!is_member(machine))
-			continue;
-		files_dismiss(machine, "names_removed");
-		if (has_clone)
-			files_dismiss(machine, "kubo_changed");
-		if (had_lost_pins)
-			files_dismiss(machine, "kubo_lost_pins");
-		if (had_lost_pins || had_damage)
-			files_dismiss(machine, "collection_failed");
-	}
-	expect_no_problem_if_whole();
-	if (choose(3) == 0)
-		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));
 	each_machine (machine)
 		if (is_member(machine) && !peer_is_on_demand(machine))
-			expect_own_copy(machine);
+			keeping_watch(machine);
+	make_a_folder(alice);
 }
 
 void random_run(void)
@@ -652,12 +570,17 @@ void random_run(void)
 		const struct step *step = choose_step(weights);
 		struct machine *machine = any_member();
 
+		if (step->flags & HARMS)
+			keeping_end();
 		if (peer_of(machine) || (step->flags & ANY_STATE))
 			step->take(machine);
 		wait_for(choose_duration(30 * MILLISECOND, 8 * SECOND));
 		copies_check();
+		losses_look_at_heads();
 	}
-	finish();
+	if (choose(LAST_DEATH_ONE_IN) == 0)
+		lose_a_machine(any_member());
+	random_end(&events);
 }
 
 void random_run_with_bad_disks(void)

@@ -17,6 +17,7 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/tally.h"
 #include "util/clock.h"
 
 /* A pin of the reader. The masks have a bit for each machine. */
@@ -225,6 +226,7 @@ unsigned reports_check(struct machine *reader)
 	peer_call(reader, read_reports, &unlisted);
 	look_at_holders();
 	each_item (const struct subject, subject, &subjects) {
+		tally(RULE_REPORT);
 		refute(reader, "status/copies", subject, subject->counted[BY_CID],
 		       subject->n_counted[BY_CID]);
 		if (!subject->is_settled)

@@ -3,7 +3,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "cluster/safety/complete.h"
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/details.h"
@@ -14,7 +16,9 @@
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/reports.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/network.h"
+#include "tests/sim/world/tally.h"
 
 #define POLL_TIME (2 * SECOND)
 #define QUIET_TIME (12 * SECOND) /* longer than a holder waits for its turn to merge */
@@ -56,8 +60,9 @@ static bool have_same_versions(const struct buf *a, const struct buf *b)
 
 static bool has_copy(struct machine *machine, const struct cid *version)
 {
-	if (losses_are_possible() && losses_has_hole(version))
-		return copies_is_usable(machine, version);
+	if (losses_are_possible() &&
+	    losses_has_hole(version)) /* It counts until a scrub finds it. */
+		return copies_is_usable(machine, version) || copies_include(machine, version);
 	return node_find_pin(node_of(machine), version) != NULL;
 }
 
@@ -82,7 +87,7 @@ static int list_finished(struct machine *machine, struct buf *ret)
 		if (*top->unstored || !cid_defined(&top->version))
 			return err_set(&obstacle, -EAGAIN, "%s has not stored %s: %s",
 				       machine->name, top->name, top->unstored);
-		if (!peer_is_on_demand(machine) && !has_copy(machine, &top->version))
+		if (!has_copy(machine, &top->version) && should_hold(machine, &top->version))
 			return err_set(&obstacle, -EAGAIN, "%s has no copy of %s", machine->name,
 				       top->name);
 	}
@@ -166,6 +171,19 @@ static void verify_if_asked(struct machine *machine)
 		verify_repository(machine);
 }
 
+/* If every member has lost its pinset, or never had it, a user does what health/problems says. */
+static void begin_anew_if_all_wait(void)
+{
+	struct machine *chosen;
+
+	each_machine (machine)
+		if (is_member(machine) && !files_has_problem(machine, PROBLEM_PINSET_AWAITED))
+			return;
+	chosen = any_member();
+	tell("%s removes " CLUSTER_STORE_ID, chosen->name);
+	unlink(path_in(disk_folder(chosen->name).s, CLUSTER_STORE_ID).s);
+}
+
 static void tell_tree(const struct buf *tree)
 {
 	each_item (const struct shown, entry, tree) {
@@ -201,20 +219,9 @@ static _Noreturn void give_up(const char *expectation)
 /* Returns whether a present version has a hole for which pinfs may wait for a week. */
 static bool may_await_loss(void)
 {
-	static struct buf heads;
-	bool may_wait = false;
+	const enum head_holes holes = losses_look_at_heads();
 
-	buf_reset(&heads);
-	each_machine (machine)
-		if (is_member(machine) && losses_are_possible())
-			files_list_heads(machine, &heads);
-	each_item (const struct top, head, &heads) {
-		if (!losses_has_hole(&head->version))
-			continue;
-		judge_note_hole(head->name);
-		may_wait |= is_dead_machine_awaited() || losses_is_gone(&head->version);
-	}
-	return may_wait;
+	return holes == HEAD_LACKS_ROOT || (holes == HEAD_LACKS_BLOCK && is_dead_machine_awaited());
 }
 
 void settle(void)
@@ -238,9 +245,11 @@ void settle(void)
 			verified = time_running();
 			each_machine (machine)
 				verify_if_asked(machine);
+			begin_anew_if_all_wait();
 		}
 		if (may_await_loss() && !has_slept && time_running() > began + LOSS_PATIENCE) {
 			sleep_for(8 * DAY);
+			tally(WEEK_FOR_LOSS);
 			has_slept = true;
 			began = quiet_since = time_running();
 		}
@@ -272,6 +281,7 @@ void expect_within(int64_t bound, struct machine *machine, const char *path, int
 			break;
 		wait_for(POLL_TIME / 2);
 	}
+	tally(RULE_ARRIVAL);
 	tell("%s sees write %d in %s", machine->name, write, path);
 }
 
@@ -369,6 +379,7 @@ void expect_own_copy(struct machine *machine)
 	start(machine);
 	if (compare_tree(machine, false) < 0)
 		give_up("a holder cannot work offline");
+	tally(RULE_OFFLINE);
 	tell("%s reads all files", machine->name);
 	plug_in(machine);
 }
@@ -377,9 +388,11 @@ void expect_own_copy(struct machine *machine)
 static int check_versions_ended(struct machine *machine)
 {
 	static struct buf pins;
+	/* A hole keeps the last version that does not have it. */
+	const bool has_hole = losses_look_at_heads() != HEADS_ARE_WHOLE;
 
 	buf_each_text (name, places_ever_used())
-		if (files_read_versions(machine, name, NULL) != 0)
+		if (!has_hole && files_read_versions(machine, name, NULL) != 0)
 			return err_set(&obstacle, -EAGAIN, "%s still has %s~versions",
 				       machine->name, name);
 	buf_reset(&pins);
@@ -387,7 +400,7 @@ static int check_versions_ended(struct machine *machine)
 		item_add(&pins, &pin->cid);
 	each_item (const struct cid, pinned, &pins) {
 		const struct cid root = copies_root_of(machine, pinned);
-		bool is_needed = false;
+		bool is_needed = has_hole && copies_is_wanted(machine, &root);
 
 		each_item (const struct top, top, &agreed_tops)
 			is_needed |= cid_equal(&top->version, &root);
@@ -407,7 +420,7 @@ static int check_versions_count(struct machine *machine)
 	if (list_finished(machine, &tops) < 0)
 		return -EAGAIN;
 	each_item (const struct top, top, &tops)
-		if (!peer_is_on_demand(machine) && !losses_has_hole(&top->version) &&
+		if (should_hold(machine, &top->version) && !losses_has_hole(&top->version) &&
 		    !copies_include(machine, &top->version))
 			return err_set(&obstacle, -EAGAIN, "%s does not count its copy of %s",
 				       machine->name, top->name);
@@ -435,7 +448,82 @@ void expect_versions_to_end(int64_t after)
 	await_each_member(check_versions_count, "the present versions do not count");
 	sleep_for(after);
 	await_each_member(check_versions_ended, "earlier versions do not end");
+	tally(RULE_VERSIONS_END);
 	tell("all earlier versions have ended");
+}
+
+/* ---- rule 11 ---- */
+
+const struct buf *agreed_folders(void)
+{
+	return &agreed_tops;
+}
+
+/* Returns 0 if @lines name each gone block of the tree @cid that is not behind another one. */
+static int check_listed(const struct top *top, const struct cid *cid, const char *lines)
+{
+	char start[2 * sizeof(struct cid_text) + 2], path[2 * NAME_BYTES];
+	struct dag_link link;
+	const char *line;
+	struct cid child;
+
+	if (!losses_is_gone(cid)) {
+		for (struct dag_links links = blocks_links(cid);
+		     blocks_next_link(&links, &link, &child);)
+			if (check_listed(top, &child, lines) < 0)
+				return -EAGAIN;
+		return 0;
+	}
+	tally(RULE_HOLE_LISTED);
+	snprintf(start, sizeof(start), "%s %s ", cid_text(&top->version).s, cid_text(cid).s);
+	line = strstr(lines, start);
+	if (!line || cid_equal(cid, &top->version))
+		return line ? 0 : -EAGAIN;
+	line += strlen(start);
+	snprintf(path, sizeof(path), "%s/%.*s", top->name, (int)strcspn(line, "\n"), line);
+	each_item (const struct shown, entry, &unreadable)
+		if (strcmp(entry->path, path) == 0)
+			return 0;
+	return -EAGAIN;
+}
+
+static int check_holes_listed(struct machine *machine)
+{
+	static struct buf lines, heads;
+
+	buf_reset(&heads);
+	files_list_tops(machine, &heads);
+	files_list_damaged(machine, &lines);
+	each_item (const struct top, top, &heads)
+		if (cid_defined(&top->version) && should_hold(machine, &top->version) &&
+		    check_listed(top, &top->version, (const char *)lines.data) < 0)
+			return err_set(&obstacle, -EAGAIN, "%s omits one of %s", machine->name,
+				       top->name);
+	return 0;
+}
+
+static int check_records(struct machine *machine)
+{
+	static struct buf tops;
+
+	if (check_versions_count(machine) < 0 || list_finished(machine, &tops) < 0)
+		return -EAGAIN;
+	each_item (const struct top, top, &tops)
+		if (should_hold(machine, &top->version) && !losses_is_gone(&top->version) &&
+		    !files_has_record(machine, &top->version))
+			return err_set(&obstacle, -EAGAIN, "%s has no record of %s", machine->name,
+				       top->name);
+	return 0;
+}
+
+void expect_records(void)
+{
+	await_each_member(check_records, "a present version is not kept");
+}
+
+void expect_holes_listed(void)
+{
+	await_each_member(check_holes_listed, "status/damaged does not name each hole");
 }
 
 /* ---- problems ---- */
@@ -470,6 +558,7 @@ bool expect_no_problem_if_whole(void)
 		while (is_member(machine) &&
 		       !(reports_has_all_copies(machine) && copies_are_intact(machine))) {
 			if (time_running() > deadline) {
+				tally(NOT_WHOLE);
 				expect_problem_if_stuck();
 				return false;
 			}
@@ -477,6 +566,7 @@ bool expect_no_problem_if_whole(void)
 		}
 	}
 	await_each_member(check_no_problem, "a whole cluster has a problem");
+	tally(RULE_NO_PROBLEM);
 	tell("the cluster is whole, and has no problem");
 	return true;
 }
@@ -521,6 +611,7 @@ bool expect_problem_if_stuck(void)
 		while (is_running_member(machine) && check_finished(machine, &other) < 0) {
 			if (problem_of(machine) || problem_of(other)) {
 				tell("a problem shows that %s", obstacle.msg);
+				tally(RULE_STUCK);
 				has_applied = true;
 				break;
 			}

@@ -43,6 +43,15 @@ void expect_own_copy(struct machine *machine);
  * present versions. */
 void expect_versions_to_end(int64_t after);
 
+/* Returns the names of the last agreement, as an array of struct top. */
+const struct buf *agreed_folders(void);
+
+/* Waits until each holder has a record of these folders, and counts those without a hole. */
+void expect_records(void);
+
+/* Waits until status/damaged of each holder names all holes of these folders, with their paths. */
+void expect_holes_listed(void);
+
 /* Rule 9. Call it after settle, with right clocks. If each member gets all its copies, all problems
  * must end, and status/missing must become empty. Returns whether the rule has applied. */
 bool expect_no_problem_if_whole(void);

@@ -6,13 +6,16 @@
 #include <string.h>
 
 #include "ipfs/kubo_damage.h"
+#include "tests/sim/world/causes.h"
 #include "tests/sim/world/copies.h"
+#include "tests/sim/world/dumps.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/loss_steps.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
+#include "tests/sim/world/record_ages.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -28,7 +31,7 @@ static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
 static int64_t last_full_disk; /* the time_running at which a disk was last full, or 0 */
-static bool are_failures_allowed;
+static bool are_failures_allowed, were_copies_set;
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -77,6 +80,7 @@ static void boot(struct machine *machine)
 {
 	const bool has_address = is_member(machine) && machine != first_member;
 
+	causes_look();
 	if (!machine->is_on)
 		network_set_power(machine, true);
 	node_start(node_of(machine));
@@ -145,6 +149,7 @@ bool wait_for_pin(struct machine *machine, int64_t bound)
 void sleep_for(int64_t duration)
 {
 	tell("all machines sleep for %s", duration_text(duration).s);
+	causes_note_outage();
 	time_skip(duration);
 	wait_for(AWAKE_TIME);
 }
@@ -177,12 +182,14 @@ static void note_new_folder(struct machine *machine, const char *path)
 }
 
 /* Returns whether @r is a success, and tells the reason if not. */
-static bool succeeds(int r)
+static bool succeeds(const struct machine *machine, int r)
 {
 	if (r < 0)
 		tell("  that fails: %s", files_error());
 	if (r < 0 && !are_failures_allowed)
 		wrong("the last step should have succeeded");
+	if (r < 0)
+		causes_check(machine, r);
 	return r >= 0;
 }
 
@@ -200,7 +207,7 @@ static int read_twice(struct machine *machine, const char *path)
 		judge_sight(machine, path, write);
 	if (write < 0 && write != -ENOENT) {
 		tell("%s opens %s", machine->name, path);
-		succeeds(write);
+		succeeds(machine, write);
 	}
 	return write;
 }
@@ -230,7 +237,7 @@ int write_file(struct machine *machine, const char *path)
 	else
 		tell("%s writes %s (write %d)", machine->name, path, write);
 	r = files_write(machine, path, write, seen);
-	if (!succeeds(r))
+	if (!succeeds(machine, r))
 		return r;
 	judge_done_write(write);
 	return write;
@@ -239,7 +246,7 @@ int write_file(struct machine *machine, const char *path)
 void sync_files(struct machine *machine)
 {
 	tell("%s calls fsync", machine->name);
-	if (succeeds(files_sync(machine)))
+	if (succeeds(machine, files_sync(machine)))
 		judge_done_sync(machine);
 }
 
@@ -267,8 +274,9 @@ int patch_file(struct machine *machine, const char *path)
 		return seen;
 	write = judge_attempt_write(machine, path, seen);
 	tell("%s changes a part of %s (write %d, over write %d)", machine->name, path, write, seen);
+	judge_note_patch(write);
 	r = files_patch(machine, path, write, seen);
-	if (!succeeds(r))
+	if (!succeeds(machine, r))
 		return r;
 	judge_done_write(write);
 	return write;
@@ -277,7 +285,10 @@ int patch_file(struct machine *machine, const char *path)
 bool sync_folder(struct machine *machine, const char *name, int64_t bound)
 {
 	tell("%s runs sync files/%s", machine->name, name);
-	return succeeds(files_sync_folder(machine, name, bound));
+	if (!succeeds(machine, files_sync_folder(machine, name, bound)))
+		return false;
+	judge_done_folder_sync(machine, name);
+	return true;
 }
 
 void remove_unreadable(struct machine *machine, const char *path)
@@ -286,7 +297,7 @@ void remove_unreadable(struct machine *machine, const char *path)
 	judge_attempt_discard(machine, path);
 	if (!strchr(path, '/'))
 		judge_attempt_folder_removal(machine, place_of(path).top);
-	succeeds(files_remove(machine, path));
+	succeeds(machine, files_remove(machine, path));
 }
 
 void remove_file(struct machine *machine, const char *path)
@@ -297,7 +308,7 @@ void remove_file(struct machine *machine, const char *path)
 		return;
 	tell("%s removes %s (write %d)", machine->name, path, seen);
 	judge_attempt_removal(machine, path, seen);
-	if (succeeds(files_remove(machine, path)))
+	if (succeeds(machine, files_remove(machine, path)))
 		judge_done_removal(machine, path, seen);
 }
 
@@ -309,7 +320,7 @@ void move_file(struct machine *machine, const char *from, const char *to)
 		return;
 	tell("%s moves %s (write %d) to %s", machine->name, from, seen, to);
 	judge_attempt_move(machine, seen, to);
-	if (succeeds(files_move(machine, from, to)))
+	if (succeeds(machine, files_move(machine, from, to)))
 		judge_done_move(machine, seen, from);
 }
 
@@ -322,7 +333,7 @@ void remove_folder(struct machine *machine, const char *name)
 	if (r == 0)
 		r = files_read_tree(machine, name, &seen);
 	tell("%s looks through the folder %s", machine->name, name);
-	if (succeeds(r)) {
+	if (succeeds(machine, r)) {
 		each_item (const struct shown, entry, &seen) {
 			if (entry->write == ENTRY_FOLDER)
 				continue;
@@ -331,9 +342,10 @@ void remove_folder(struct machine *machine, const char *name)
 			judge_attempt_removal(machine, entry->path, entry->write);
 		}
 		tell("%s removes the folder %s", machine->name, name);
-		judge_attempt_folder_removal(machine, name);
+		if (!strchr(name, '/'))
+			judge_attempt_folder_removal(machine, name);
 		r = files_remove(machine, name);
-		if (succeeds(r))
+		if (succeeds(machine, r))
 			each_item (const struct shown, entry, &seen)
 				if (entry->write != ENTRY_FOLDER)
 					judge_done_removal(machine, entry->path, entry->write);
@@ -341,24 +353,64 @@ void remove_folder(struct machine *machine, const char *name)
 	buf_deinit(&seen);
 }
 
+void move_subfolder(struct machine *machine, const char *from, const char *to)
+{
+	struct buf seen = BUF_INIT(0);
+	int r = files_read_tree(machine, from, &seen);
+
+	buf_reset(&seen);
+	if (r == 0)
+		r = files_read_tree(machine, from, &seen);
+	tell("%s moves the folder %s to %s", machine->name, from, to);
+	each_item (const struct shown, entry, &seen)
+		if (r == 0 && entry->write != ENTRY_FOLDER)
+			judge_attempt_move(machine, entry->write,
+					   path_in(to, entry->path + strlen(from) + 1).s);
+	if (succeeds(machine, r) && succeeds(machine, files_move(machine, from, to)))
+		each_item (const struct shown, entry, &seen)
+			if (entry->write != ENTRY_FOLDER)
+				judge_done_move(machine, entry->write, entry->path);
+	buf_deinit(&seen);
+}
+
+/* The command is refused if too few machines are running. */
+bool set_copies(struct machine *machine, const char *name, const char *copies)
+{
+	int r;
+
+	tell("%s writes \"%s %s\" to status/copies", machine->name, copies, name);
+	were_copies_set = true;
+	r = files_choose_copies(machine, name, copies);
+	if (r != -ENOSPC)
+		return succeeds(machine, r);
+	tell("  that fails: %s", files_error());
+	return false;
+}
+
+bool should_hold(struct machine *machine, const struct cid *version)
+{
+	return !peer_is_on_demand(machine) &&
+	       (!were_copies_set || copies_is_wanted(machine, version));
+}
+
 void discard_folder(struct machine *machine, const char *name)
 {
 	tell("%s removes the folder %s unread", machine->name, name);
-	succeeds(files_remove(machine, name));
+	succeeds(machine, files_remove(machine, name));
 }
 
 void rename_folder(struct machine *machine, const char *from, const char *to)
 {
 	tell("%s renames the folder %s to %s", machine->name, from, to);
 	judge_attempt_folder_rename(machine, from, to);
-	if (succeeds(files_move(machine, from, to)))
+	if (succeeds(machine, files_move(machine, from, to)))
 		judge_done_folder_rename();
 }
 
 void export_pins(struct machine *machine)
 {
 	tell("%s copies state/export", machine->name);
-	succeeds(files_export(machine, &dump));
+	succeeds(machine, files_export(machine, &dump));
 }
 
 void import_pins(struct machine *machine)
@@ -367,14 +419,15 @@ void import_pins(struct machine *machine)
 
 	tell("%s copies the dump to state/import", machine->name);
 	r = files_import(machine, &dump);
-	if (succeeds(r) || r == -ETIMEDOUT) /* All other errors leave the pinset as it was. */
-		judge_note_import(machine);
+	if (succeeds(machine, r) ||
+	    r == -ETIMEDOUT) /* All other errors leave the pinset as it was. */
+		dumps_note_import(machine, &dump, r >= 0);
 }
 
 void rewind_to(struct machine *machine, const char *time)
 {
 	tell("%s copies files/~versions/%s.json", machine->name, time);
-	if (succeeds(files_export_past(machine, time, &dump)))
+	if (succeeds(machine, files_export_past(machine, time, &dump)))
 		import_pins(machine);
 }
 
@@ -382,14 +435,15 @@ void unpin_all(struct machine *machine)
 {
 	tell("%s removes all pins", machine->name);
 	judge_note_import(machine); /* Like the import of an empty dump, it may undo any write. */
-	succeeds(files_unpin_all(machine));
+	succeeds(machine, files_unpin_all(machine));
 }
 
 void reset_state(struct machine *machine)
 {
 	tell("%s runs rm -r state", machine->name);
+	causes_note_outage();
 	judge_note_reset(machine);
-	succeeds(files_reset(machine));
+	succeeds(machine, files_reset(machine));
 }
 
 /* ---- faults ---- */
@@ -412,6 +466,7 @@ void unplug(struct machine *machine)
 void plug_in(struct machine *machine)
 {
 	tell("%s can reach all others again", machine->name);
+	causes_look();
 	node_of(machine)->is_blocked = false;
 	judge_note_mended_link();
 	set_links(machine, true);
@@ -452,6 +507,7 @@ void cut_power(struct machine *machine)
 	switch_off(machine);
 	disk_lose_power(machine);
 	node_lose_power(node_of(machine));
+	record_ages_lose_power(machine);
 	judge_note_power_failure(machine);
 }
 
@@ -484,6 +540,7 @@ void lose_pins(struct machine *machine, bool loses_all)
 	list_each_entry_safe (struct node_pin, pin, &node->repository.pins, item)
 		if (loses_all || one_in(DICE_SYSTEM, 2))
 			node_unpin(pin);
+	causes_note_outage();
 	node_start(node);
 }
 
@@ -516,6 +573,7 @@ static bool begin_collection(struct machine *machine)
 {
 	const bool has_begun = node_begin_collection(node_of(machine));
 
+	causes_note_outage();
 	if (!has_begun)
 		tell("  that fails: a block of a pin is missing or unreadable");
 	return has_begun;
@@ -603,6 +661,7 @@ void verify_repository(struct machine *machine)
 void set_kubo_limit(struct machine *machine, uint64_t bytes)
 {
 	tell("%s limits Kubo to %llu bytes", machine->name, (unsigned long long)bytes);
+	record_ages_note_full_disk(machine);
 	node_of(machine)->storage_max = bytes;
 }
 
@@ -610,6 +669,7 @@ void set_disk_full(struct machine *machine, bool is_full)
 {
 	tell("the disk of %s %s", machine->name, is_full ? "is full" : "has space again");
 	judge_note_full_disk();
+	record_ages_note_full_disk(machine);
 	machine->is_disk_full = is_full;
 	last_full_disk = time_running();
 }
@@ -634,6 +694,7 @@ void set_clock_error(struct machine *machine, int64_t error)
 
 void set_clocks_right(void)
 {
+	causes_look();
 	each_machine (machine) {
 		if (machine->clock_error_ns != 0)
 			tell("the clock of %s is set right", machine->name);
@@ -645,6 +706,7 @@ void mend(struct machine *machine)
 {
 	bool is_cut_off = node_of(machine)->is_blocked;
 
+	causes_look();
 	if (machine->is_disk_full)
 		set_disk_full(machine, false);
 	end_collection(machine);
@@ -682,6 +744,7 @@ static void copy_backup(struct machine *machine, const struct machine *source)
 	node_restore(node_of(machine), node_of(source));
 	losses_end(machine);
 	judge_note_dead_disk(machine);
+	record_ages_forget(machine);
 	judge_note_restore(source);
 }
 

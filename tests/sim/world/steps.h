@@ -61,7 +61,8 @@ void sleep_for(int64_t duration);
 /* ---- users. A user reads a file before replacing or removing it ---- */
 
 /* A step of a user can fail, for example while content cannot be fetched. That ends the run, unless
- * this function was called. The story has the reason in either case. */
+ * this function was called, and the failure has a cause (causes.h). The story has the reason in
+ * either case. */
 void allow_failed_steps(void);
 
 /* Returns whether a listing of files/ has @name. */
@@ -91,7 +92,16 @@ void remove_unreadable(struct machine *machine, const char *path);
 void sync_files(struct machine *machine);
 void remove_file(struct machine *machine, const char *path);
 void move_file(struct machine *machine, const char *from, const char *to);
+void move_subfolder(struct machine *machine, const char *from, const char *to);
+
+/* @name may also be the path of a subfolder. */
 void remove_folder(struct machine *machine, const char *name);
+
+/* Chooses the number of copies of a folder, or "all". Returns whether that has succeeded. */
+bool set_copies(struct machine *machine, const char *name, const char *copies);
+
+/* Returns whether the running machine is meant to have a copy of @version. */
+bool should_hold(struct machine *machine, const struct cid *version);
 
 /* Removes a folder that the user cannot read. The judge expects that this loses nothing. */
 void discard_folder(struct machine *machine, const char *name);

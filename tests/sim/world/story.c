@@ -12,6 +12,7 @@
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
+#include "tests/sim/world/tally.h"
 #include "util/container.h"
 
 #define START_OF_DAY (9 * HOUR)
@@ -65,6 +66,7 @@ void wrong(const char *format, ...)
 
 void story_end(void)
 {
+	tally_print("");
 	printf("right; trace %016" PRIx64 "\n", trace_value());
 	fflush(stdout);
 	_exit(EXIT_SUCCESS);

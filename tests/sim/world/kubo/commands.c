@@ -126,8 +126,15 @@ static int64_t show_repository(struct command *command)
 
 static int64_t collect(struct command *command)
 {
-	if (!node_begin_collection(command->node))
-		return refuse(command, "garbage collection aborted: could not retrieve some links");
+	if (!node_begin_collection(command->node)) {
+		reply(command, json_pack("{so}", "Error",
+					 json_sprintf("could not retrieve links for %s: " NOT_LOCAL,
+						      cid_text(&command->node->obstacle).s)));
+		return reply(
+		    command,
+		    json_pack("{ss}", "Error",
+			      "garbage collection aborted: could not retrieve some links"));
+	}
 	node_end_collection(command->node);
 	return COMMAND_DONE;
 }

@@ -521,6 +521,9 @@ static void protect(void *node, const struct cid *cid, const struct buf *bytes)
 {
 	struct block_copy *copy = find_block(cid) ? copy_in(node, find_block(cid)) : NULL;
 
+	if (cid_codec(cid) != CODEC_RAW && (!bytes || (copy && copy->state == BLOCK_WRONG) ||
+					    (bytes->len == 0 && cid_codec(cid) == CODEC_DAG_CBOR)))
+		cid_copy(&((struct node *)node)->obstacle, cid);
 	if (!copy)
 		return;
 	copy->is_protected = true;

@@ -39,6 +39,7 @@ struct node {
 	bool empties_all;
 	/* The number of the running garbage collection, or 0. Calls that pin wait for it. */
 	unsigned collection;
+	struct cid obstacle; /* a block that has made the last collection fail */
 
 	unsigned run; /* counts the starts; 0 while the node is stopped */
 	/* Its port is blocked, so it exchanges no blocks, although pinfs reaches the others. */

@@ -1,0 +1,147 @@
+#include "tests/sim/world/random_end.h"
+
+#include <stdio.h>
+
+#include "tests/sim/world/copies.h"
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/keeping.h"
+#include "tests/sim/world/losses.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/random_users.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/clocks.h"
+#include "tests/sim/world/tally.h"
+#include "types/cid_block.h"
+
+#define WEEK_ONE_IN 4 /* of the runs that have lost nothing */
+#define SYNC_TIME_MAX (5 * MINUTE)
+
+static bool is_holder(const struct machine *machine)
+{
+	return is_member(machine) && !peer_is_on_demand(machine);
+}
+
+static bool can_be_changed(const struct top *top)
+{
+	return !strchr(top->name, '~') && !losses_is_gone(&top->version);
+}
+
+/* These reports are true, and last until a user has read them. */
+static void dismiss_reports(const struct run_events *events)
+{
+	each_machine (machine) {
+		if (!is_member(machine))
+			continue;
+		files_dismiss(machine, "names_removed");
+		files_dismiss(machine, "version_not_returned");
+		if (events->has_clone)
+			files_dismiss(machine, "kubo_changed");
+		if (events->had_lost_pins)
+			files_dismiss(machine, "kubo_lost_pins");
+		if (events->had_lost_pins || events->had_damage)
+			files_dismiss(machine, "collection_failed");
+	}
+}
+
+/* Replaces files that have been there for hours, and looks for them on the sixth day. */
+static void look_back_after_six_days(void)
+{
+	each_machine (machine)
+		if (is_holder(machine) && losses_look_at_heads() == HEADS_ARE_WHOLE)
+			keeping_watch(machine);
+	edit(any_member());
+	settle();
+	tell("all machines sleep for 2 hours");
+	time_skip(2 * HOUR);
+	settle();
+	keeping_check();
+	for (int i = 0; i < 3; i++)
+		edit(any_member());
+	settle();
+	sleep_for(6 * DAY);
+	settle();
+	keeping_check();
+}
+
+static void expect_garbage_to_go(struct machine *machine)
+{
+	static const char text[] = "garbage";
+	struct cid garbage;
+
+	cid_of_block(CODEC_RAW, text, sizeof(text), &garbage);
+	need(node_store(node_of(machine), &garbage, text, sizeof(text)));
+	wait_for(MILLISECOND);
+	collect_through_peer(machine);
+	if (node_block(node_of(machine), &garbage))
+		wrong("the collection of %s frees nothing", machine->name);
+}
+
+static void expect_work_to_go_on(void)
+{
+	each_item (const struct top, top, agreed_folders()) {
+		struct machine *machine = any_member();
+		struct name path;
+
+		if (!can_be_changed(top))
+			continue;
+		snprintf(path.s, sizeof(path.s), "%.100s/last.txt", top->name);
+		if (save(machine, path.s) < 0 || !sync_folder(machine, top->name, SYNC_TIME_MAX))
+			wrong("%s cannot store %s, a week after the loss", machine->name, path.s);
+		tally(RULE_WORK_AFTER_LOSS);
+	}
+	settle();
+	expect_records();
+}
+
+static void expect_own_copies(void)
+{
+	bool has_changed = false;
+
+	each_item (const struct top, top, agreed_folders())
+		each_machine (machine)
+			if (is_holder(machine) && !should_hold(machine, &top->version))
+				has_changed |= set_copies(machine, top->name, "all");
+	if (has_changed)
+		settle();
+	each_machine (machine)
+		if (is_holder(machine))
+			expect_own_copy(machine);
+}
+
+/* Rule 11. */
+static void expect_small_loss(void)
+{
+	sleep_for(2 * DAY);
+	settle();
+	each_machine (machine)
+		if (is_member(machine))
+			expect_garbage_to_go(machine);
+	expect_work_to_go_on();
+	expect_holes_listed();
+}
+
+void random_end(const struct run_events *events)
+{
+	set_clocks_right();
+	settle();
+	keeping_check();
+	dismiss_reports(events);
+	if (events->dead || losses_look_at_heads() != HEADS_ARE_WHOLE) {
+		look_back_after_six_days();
+		expect_small_loss();
+	} else {
+		expect_no_problem_if_whole();
+		if (choose(WEEK_ONE_IN) == 0) {
+			look_back_after_six_days();
+			expect_versions_to_end(2 * DAY + 2 * events->clock_error_max);
+		}
+	}
+	expect_own_copies();
+	if (events->dead && events->dead_returns) {
+		revive_machine(events->dead);
+		settle();
+		expect_records();
+	}
+}
