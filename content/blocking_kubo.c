@@ -131,12 +131,13 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	on_done(arg, status, e);
 }
 
-int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
-		       const struct cid *cid, const struct cid *base, int64_t patience_ms)
+static void on_fetched(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
-	struct kubo_walk_options opt = { .purpose = purpose,
-					 .tree = { .root = cid, .base = base },
-					 .patience_ms = patience_ms };
+	on_done(arg, status == -EIO && result->has_marks ? 0 : status, e);
+}
+
+static int walk(struct blocking_kubo *kubo, struct kubo_walk_options opt, kubo_walk_done done)
+{
 	struct path repository;
 	int r;
 
@@ -145,11 +146,31 @@ int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpos
 	uv_update_time(&kubo->loop);
 	kubo->is_walking = true;
 	kubo->no_room.code = 0;
-	r = wait_for(kubo, kubo_walk(kubo->client, &opt, on_walked, kubo, &kubo->call));
+	r = wait_for(kubo, kubo_walk(kubo->client, &opt, done, kubo, &kubo->call));
 	kubo->is_walking = false;
 	return r < 0 && kubo->no_room.code < 0
 		   ? err_set(&kubo->error, -ENOSPC, "%s", kubo->no_room.msg)
 		   : r;
+}
+
+int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
+		       const struct cid *cid, const struct cid *base, int64_t patience_ms)
+{
+	const struct kubo_walk_options opt = { .purpose = purpose,
+					       .tree = { .root = cid, .base = base },
+					       .patience_ms = patience_ms };
+
+	return walk(kubo, opt, on_walked);
+}
+
+int blocking_kubo_fetch(struct blocking_kubo *kubo, const struct walk_options *tree,
+			const struct block_marks *holes, int64_t patience_ms)
+{
+	const struct kubo_walk_options opt = {
+		.purpose = KUBO_WALK_FIND, .tree = *tree, .holes = holes, .patience_ms = patience_ms
+	};
+
+	return walk(kubo, opt, on_fetched);
 }
 
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid)

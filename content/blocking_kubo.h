@@ -86,6 +86,11 @@ int blocking_kubo_put_block(struct blocking_kubo *kubo, const struct cid *cid, c
 int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
 		       const struct cid *cid, const struct cid *base, int64_t patience_ms);
 
+/* Makes Kubo fetch the blocks of @tree. It looks for the @holes only locally, and their absence is
+ * no error. */
+int blocking_kubo_fetch(struct blocking_kubo *kubo, const struct walk_options *tree,
+			const struct block_marks *holes, int64_t patience_ms);
+
 /* Pins @cid recursively, without reading its tree. It waits for a garbage collection. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid);
 

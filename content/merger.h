@@ -1,9 +1,10 @@
 /*
- * Merges the heads (concurrent versions) of a folder into a new version in the local Kubo. The
- * caller then adds that version to the pinset.
+ * Merges the heads (concurrent versions) of a folder into a new version in the local Kubo, or
+ * salvages a head that has lost content. The caller then adds that version to the pinset.
  *
- * Kubo pins the whole result before content_merge returns. So a merge that lacks content never
- * replaces the versions that it was made from.
+ * Kubo has the whole result before content_merge returns, except for accepted holes
+ * (store/holes.h). So a merge that lacks other content never replaces the versions that it was made
+ * from.
  *
  * Threads: the functions block, so the caller needs a thread of its own. Several threads may merge
  * at once. content_stop makes their merges fail, and each merge must have ended before
@@ -14,21 +15,42 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "ipfs/block_marks.h"
+#include "types/cid.h"
+
 struct content;
 struct content_merge;
 struct err;
 struct version_vector;
 struct merged;
+struct salvage;
+
+/* The flags of merge_input.holes. */
+enum {
+	MERGE_HOLE_ACCEPTED = 1 << 0,
+	MERGE_HOLE_LOST = 1 << 1,
+};
+
+/* What is to be merged, and what this peer has of it. */
+struct merge_input {
+	const struct version_vector *heads; /* The first one is this peer's. */
+	size_t n_heads;
+	const struct salvage *salvage; /* If this is set, its head is the only one. */
+	/* A whole or usable copy with which the result is compared, or an undefined CID. */
+	struct cid base;
+	struct block_marks base_marks; /* see walk_options.marks */
+	struct block_marks holes;      /* the blocks that the result may lack */
+};
 
 /*
- * Merges the @n_heads @heads, of which the first is this peer's. files/ must be writable. On
- * success, *ret protects the results from garbage collection, and borrows @heads, until
+ * Merges or salvages the heads of @input. files/ must be writable. On
+ * success, *ret protects the results from garbage collection, and borrows @input, until
  * content_merge_end. Returns:
  * - 0 on success.
  * - -E2BIG if the heads exceed a limit, so that another attempt would fail too.
  * - Another -errno, such as -ETIMEDOUT if content is missing.
  */
-int content_merge(struct content *content, const struct version_vector *heads, size_t n_heads,
+int content_merge(struct content *content, const struct merge_input *input,
 		  struct content_merge **ret, struct err *e);
 
 /*

@@ -8,6 +8,7 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/responsible.h"
+#include "store/holes.h"
 #include "store/pinset.h"
 #include "store/status.h"
 #include "types/hash.h"
@@ -42,6 +43,13 @@ struct split *census_find_split(const struct census *census, uint64_t actor)
 			return pin->split;
 	}
 	return NULL;
+}
+
+bool census_is_lost(const struct store_txn *txn, const struct cid *block)
+{
+	struct hole_facts facts;
+
+	return holes_find(txn, block, &facts) == 0 && facts.is_lost;
 }
 
 void census_deinit(struct census *census)
@@ -83,6 +91,7 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 	struct census_pin *ret = &census->pins[census->n_pins];
 	const struct pin *pin = &reading->pin;
 	struct version_info info;
+	struct partial_copy copy;
 	struct status_row status;
 	int r = read_pin(reading, serial);
 
@@ -100,9 +109,14 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 		.suffixed = info.suffixed,
 		.is_allocated =
 		    cluster_is_holder(reading->cluster, pin, &reading->cluster->opt.self),
-		.is_complete = status_get(reading->txn, serial, &status) == 0 &&
-			       status.status == STATUS_PINNED,
+		.is_usable = status_get(reading->txn, serial, &status) == 0 &&
+			     status.status == STATUS_PINNED,
 	};
+	if (!ret->is_usable && holes_get_copy(reading->txn, &pin->cid, &copy) == 0) {
+		ret->has_holes = true;
+		ret->is_usable = copy.is_usable;
+		ret->lacks_root = census_is_lost(reading->txn, &pin->cid);
+	}
 	census->n_pins++;
 	r = version_vector_read(pin, &ret->vector);
 	if (r == 0) {
@@ -177,7 +191,9 @@ out:
 
 static int preference(const struct census_pin *pin)
 {
-	return pin->successor ? -1 : 2 * pin->is_allocated + pin->is_complete;
+	if (pin->successor)
+		return -2;
+	return pin->lacks_root ? -1 : 2 * pin->is_allocated + pin->is_usable;
 }
 
 static int compare_preferred(const void *a, const void *b)
@@ -192,7 +208,27 @@ static int compare_preferred(const void *a, const void *b)
 	return stamp_compare(version_vector_stamp(&y->vector), version_vector_stamp(&x->vector));
 }
 
-static void describe_heads(struct split *split)
+/* Returns a number that changes with the holes of @head, and with the verdicts on them. */
+static uint64_t hash_holes(const struct store_txn *txn, const struct cid *head)
+{
+	struct hole_list holes;
+	struct hole hole;
+	uint64_t sum = 0;
+
+	holes_list(txn, head, &holes);
+	while (holes_next(&holes, &hole)) {
+		struct hole_facts facts;
+		struct cid block;
+
+		hole_cid(&hole, &block);
+		holes_find(txn, &block, &facts);
+		sum +=
+		    hash_short(hole.cid, hole.cid_len) * (1U + facts.is_accepted + facts.is_lost);
+	}
+	return sum;
+}
+
+static void describe_heads(struct split *split, const struct store_txn *txn)
 {
 	qsort(split->pins, split->n_pins, sizeof(struct census_pin *), compare_preferred);
 	split->actor = UINT64_MAX;
@@ -201,8 +237,9 @@ static void describe_heads(struct split *split)
 		const struct stamp stamp = version_vector_stamp(head);
 
 		split->n_heads++;
+		split->n_mergeable += !split->pins[i]->lacks_root;
 		split->heads_hash += hash_short(&stamp, sizeof(stamp));
-		split->state += hash_short(&stamp, sizeof(stamp)) + split->pins[i]->is_complete;
+		split->state += hash_short(&stamp, sizeof(stamp)) + split->pins[i]->is_usable;
 		if (census_actor_of(head) < split->actor)
 			split->actor = census_actor_of(head);
 		for (size_t k = 0; k < head->n_seen; k++)
@@ -210,6 +247,9 @@ static void describe_heads(struct split *split)
 				split->last_merge =
 				    stamp_later(split->last_merge, head->seen[k].last);
 	}
+	for (size_t i = 0; split->n_mergeable > 1 && i < split->n_heads; i++)
+		if (split->pins[i]->has_holes)
+			split->state += hash_holes(txn, &split->pins[i]->vector.cid);
 }
 
 /* Sets split->rank. The holders of the heads are ordered as responsible.h orders members for a CID.
@@ -260,7 +300,7 @@ int census_take(struct census *census, struct cluster *cluster,
 	if (r == 0)
 		r = find_splits(census, is_in_step);
 	for (size_t i = 0; r == 0 && i < census->n_splits; i++) {
-		describe_heads(&census->splits[i]);
+		describe_heads(&census->splits[i], reading.txn);
 		r = rank_holders(&census->splits[i], &reading);
 	}
 	pin_deinit(&reading.pin);

@@ -35,9 +35,10 @@ struct census_pin {
 	 * with the content of the next newest pin. To prevent this, the removal sets this flag on
 	 * the next newest pin, unless both pins are versions of one folder. */
 	bool suffixed;
-	/* Whether this peer should hold a copy of the pin, and whether it has all of the
-	 * content. */
-	bool is_allocated, is_complete;
+	/* Whether this peer should hold a copy of the pin, and whether its copy is whole
+	 * or usable (store/holes.h). */
+	bool is_allocated, is_usable;
+	bool has_holes, lacks_root; /* @lacks_root: the first block is lost. */
 
 	const struct census_pin *successor; /* The head that covers this pin, or NULL. */
 	/* The split that contains this pin, or NULL if the folder has no other present pin. */
@@ -70,12 +71,14 @@ struct split {
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;
+	size_t n_mergeable; /* The heads whose root is lost come after so many others. */
 	/* The ID of the folder: the smallest result of census_actor_of for any of the heads. */
 	uint64_t actor;
 	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
 	uint64_t heads_hash; /* a hash that changes when the heads change */
-	/* A hash that changes with @heads_hash, and when this peer has finished fetching a head. */
+	/* A hash that changes with @heads_hash, with this peer's copies of the heads, and with
+	 * the verdicts on their holes. */
 	uint64_t state;
 	/* The members take turns in trying to merge the heads. A member takes part if it is up and
 	 * should hold a copy of at least one head. @rank is the number of members whose turn comes
@@ -126,3 +129,6 @@ struct split *census_find_split(const struct census *census, uint64_t actor);
  * The old ID is then still one of the actors in the merged version vector.
  */
 uint64_t census_actor_of(const struct version_vector *vector);
+
+/* Returns whether @block is a hole that is lost. */
+bool census_is_lost(const struct store_txn *txn, const struct cid *block);

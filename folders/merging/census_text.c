@@ -236,7 +236,8 @@ static void add_problem(struct problem_report *report, const struct census_pin *
 {
 	const struct top_path name = path_of(odd, false), suffixed = path_of(odd, true);
 	/* rm -r would then have to read missing blocks, or to visit every path. */
-	const bool may_lack_blocks = odd->split && odd->split->progress.error.code < 0;
+	const bool may_lack_blocks =
+	    odd->has_holes || (odd->split && odd->split->progress.error.code < 0);
 	struct top_path renamed = suffixed;
 
 	if (++report->lines > PROBLEM_LINES_MAX)
@@ -295,14 +296,18 @@ static const struct census_pin *find_odd_head(const struct split *split)
 
 static void report_split(struct problem_report *report, const struct split *split)
 {
+	const struct census_pin *odd = find_odd_head(split);
 	const char *reason = split->progress.error.msg;
 
 	if (report->config_folder)
 		reason = "fuse.merge is off on this peer";
+	else if (odd->lacks_root)
+		reason = "no machine has the first block of one of them, which is merged if its "
+			 "content returns";
 	else if (!*reason)
 		reason = "no peer that holds one of them has finished a merge; see "
 			 "health/problems on those peers";
-	add_problem(report, find_odd_head(split), split->n_heads, true, reason);
+	add_problem(report, odd, split->n_heads, true, reason);
 }
 
 /* Returns whether @pin represents a folder that will still have the pin's name after all merges. */

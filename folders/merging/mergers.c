@@ -2,13 +2,22 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "cluster/pins/candidates.h"
+#include "cluster/tracker/tracker.h"
+#include "content/content.h"
 #include "content/merger.h"
 #include "content/overlay/stamping.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
+#include "folders/merging/losses.h"
 #include "folders/merging/splits.h"
 #include "folders/versions/new_version.h"
+#include "store/history.h"
+#include "store/holes.h"
+#include "store/pinset.h"
+#include "types/name.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -30,7 +39,69 @@ struct merger {
 
 struct mergers {
 	struct merger v[MERGERS_MAX];
+	/* The thread that searches for losses. It has no heads, and owns the following members
+	 * while it runs. */
+	struct merger salvager;
+	struct losses losses;
+	struct candidates_view *members;
 };
+
+/* ---- what this peer has of the inputs ---- */
+
+/* Adds the accepted holes of the version @cid to @input. The first version that @is_usable becomes
+ * the base. Returns 0 or -errno. */
+static int add_copy(const struct store_txn *txn, const struct cid *cid, bool is_usable,
+		    struct merge_input *input)
+{
+	struct hole_list holes;
+	struct hole hole;
+	int r = 0;
+
+	holes_list(txn, cid, &holes);
+	while (r == 0 && holes_next(&holes, &hole)) {
+		const struct block_key key = block_key_of(hole.cid, hole.cid_len);
+		struct hole_facts facts;
+		struct cid block;
+
+		hole_cid(&hole, &block);
+		if (holes_find(txn, &block, &facts) == 0 && facts.is_accepted)
+			r = block_marks_add(&input->holes, &key,
+					    facts.is_lost ? MERGE_HOLE_LOST : MERGE_HOLE_ACCEPTED);
+	}
+	if (r < 0 || !is_usable || cid_defined(&input->base))
+		return r;
+	cid_copy(&input->base, cid);
+	return holes_is_usable(txn, cid) ? tracker_read_marks(txn, cid, &input->base_marks, NULL)
+					 : 0;
+}
+
+/* Sets the base and the holes of @input. A head that was not fetched yet has the holes of the
+ * version before it. Returns 0 or -errno. */
+static int read_copies(struct folders *folders, struct merge_input *input)
+{
+	struct store_txn *txn;
+	struct pin pin;
+	int r = store_read(folders->cluster->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	for (size_t i = 0; r == 0 && i < input->n_heads; i++) {
+		const struct cid *head = &input->heads[i].cid;
+
+		pin_reset(&pin);
+		r = add_copy(txn, head, history_is_usable(txn, head), input);
+		if (r == 0 && pinset_read(txn, head, &pin, NULL) == 0 &&
+		    cid_defined(&pin.pin_update))
+			r = add_copy(txn, &pin.pin_update, history_is_usable(txn, &pin.pin_update),
+				     input);
+	}
+	for (size_t i = 0; r == 0 && input->salvage && i < input->salvage->n_kept; i++)
+		r = add_copy(txn, &input->salvage->kept[i].cid, true, input);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return r;
+}
 
 /* ---- a merger's thread ---- */
 
@@ -70,17 +141,23 @@ static int commit(struct folders *folders, const struct content_merge *merge,
 	return r;
 }
 
-/* Makes one attempt to merge @n heads and to pin the result. Returns 0 or -errno. */
+/* Makes one attempt to merge @n heads, or the @salvage of one, and to pin the result. Returns 0 or
+ * -errno. */
 static int attempt(struct folders *folders, const struct version_vector *heads, size_t n,
-		   struct err *e)
+		   const struct salvage *salvage, struct err *e)
 {
+	struct merge_input input = { heads, n, salvage };
 	struct content_merge *merge;
-	int r = content_merge(folders->content, heads, n, &merge, e);
+	int r = read_copies(folders, &input);
 
-	if (r < 0)
-		return r;
-	r = commit(folders, merge, heads, n, e);
-	content_merge_end(merge, r < 0 && atomic_load(&folders->is_drained));
+	if (r == 0)
+		r = content_merge(folders->content, &input, &merge, e);
+	if (r == 0) {
+		r = commit(folders, merge, heads, n, e);
+		content_merge_end(merge, r < 0 && atomic_load(&folders->is_drained));
+	}
+	block_marks_deinit(&input.base_marks);
+	block_marks_deinit(&input.holes);
 	return r < 0 && e->code != r ? err_sys(e, r, "cannot merge") : r;
 }
 
@@ -90,14 +167,14 @@ static int attempt(struct folders *folders, const struct version_vector *heads, 
 static int merge_heads(const struct merger *merger, struct err *e)
 {
 	struct folders *folders = merger->folders;
-	int r = attempt(folders, merger->heads, merger->n_heads, e);
+	int r = attempt(folders, merger->heads, merger->n_heads, NULL, e);
 
 	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
 		return r;
 	for (size_t i = 1; i < merger->n_heads && !atomic_load(&folders->is_drained); i++) {
 		const struct version_vector pair[] = { merger->heads[0], merger->heads[i] };
 		struct err reason = { 0 };
-		const int pair_result = attempt(folders, pair, 2, &reason);
+		const int pair_result = attempt(folders, pair, 2, NULL, &reason);
 
 		if (pair_result == 0)
 			break;
@@ -131,6 +208,37 @@ static void run(void *arg)
 	atomic_store(&merger->has_ended, true);
 }
 
+/* Implements losses_salvage_fn. */
+static int salvage_head(struct folders *folders, const struct salvage *salvage)
+{
+	const char *name = salvage->head.name;
+	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
+	struct err e = { 0 };
+	int r;
+
+	/* A concurrent edit without stamps could not be merged with the result. */
+	name_shown(folder, name_folder(name, strlen(name), folder), shown);
+	if (!salvage->lacks_root && !version_vector_is_stamped(&salvage->head) &&
+	    content_has_unstored(folders->content, shown))
+		return -ECANCELED;
+	r = attempt(folders, &salvage->head, 1, salvage, &e);
+	if (r < 0 && r != -ECANCELED && !atomic_load(&folders->is_drained))
+		log_warn("could not bring back lost content of files/%s from its earlier versions: "
+			 "%s; retrying",
+			 name, e.msg);
+	return r;
+}
+
+static void run_salvager(void *arg)
+{
+	struct mergers *mergers = arg;
+
+	pthread_setname_np(pthread_self(), "merger");
+	losses_search(&mergers->losses, mergers->salvager.folders, mergers->members, salvage_head);
+	candidates_view_free(mergers->members);
+	atomic_store(&mergers->salvager.has_ended, true);
+}
+
 /* ---- loop's thread ---- */
 
 static void start(struct merger *merger)
@@ -153,6 +261,24 @@ static void join(struct merger *merger)
 	merger->has_thread = false;
 }
 
+/* If the thread cannot be started, the next search tries again. */
+static void tick_salvager(struct folders *folders)
+{
+	struct mergers *mergers = folders->mergers;
+	struct merger *salvager = &mergers->salvager;
+
+	if (atomic_load(&salvager->has_ended))
+		join(salvager);
+	if (salvager->has_thread || !losses_are_due(&mergers->losses, folders) ||
+	    !splits_may_salvage(folders) ||
+	    cluster_candidates(folders->cluster, &mergers->members) < 0)
+		return;
+	atomic_store(&salvager->has_ended, false);
+	salvager->has_thread = uv_thread_create(&salvager->thread, run_salvager, mergers) == 0;
+	if (!salvager->has_thread)
+		candidates_view_free(mergers->members);
+}
+
 void mergers_tick(struct folders *folders)
 {
 	if (!folders->content || folders->mount.read_only || folders->is_frozen)
@@ -166,12 +292,14 @@ void mergers_tick(struct folders *folders)
 		    splits_take_merge(folders, &merger->heads, &merger->n_heads))
 			start(merger);
 	}
+	tick_salvager(folders);
 }
 
 void mergers_join(struct folders *folders)
 {
 	for (size_t i = 0; i < MERGERS_MAX; i++)
 		join(&folders->mergers->v[i]);
+	join(&folders->mergers->salvager);
 }
 
 int mergers_new(struct folders *folders)
@@ -181,10 +309,13 @@ int mergers_new(struct folders *folders)
 		return -ENOMEM;
 	for (size_t i = 0; i < MERGERS_MAX; i++)
 		folders->mergers->v[i].folders = folders;
+	folders->mergers->salvager.folders = folders;
 	return 0;
 }
 
 void mergers_free(struct folders *folders)
 {
+	if (folders->mergers)
+		losses_deinit(&folders->mergers->losses);
 	free(folders->mergers);
 }

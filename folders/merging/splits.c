@@ -150,7 +150,7 @@ static int64_t merge_time(const struct splits *splits, const struct split *split
 {
 	const int64_t turn_ms = turn_of(split);
 
-	if (split->n_heads < 2 || !splits->is_kubo_up || is_refused(split) ||
+	if (split->n_mergeable < 2 || !splits->is_kubo_up || is_refused(split) ||
 	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split) ||
 	    awaits_history(splits, split))
 		return INT64_MAX;
@@ -272,7 +272,7 @@ static void carry_over(const struct census *old, struct census *census)
 		const struct split *was = &old->splits[i];
 		struct split *split = census_find_split(census, was->actor);
 
-		if (!split || (was->n_heads == 1 && split->n_heads > 1))
+		if (!split || (was->n_mergeable < 2 && split->n_mergeable > 1))
 			continue;
 		split->progress = was->progress;
 		if (stamp_compare(split->last_merge, was->last_merge) > 0)
@@ -380,6 +380,14 @@ void splits_tick(struct folders *folders)
 	begin_pass(splits);
 }
 
+bool splits_may_salvage(struct folders *folders)
+{
+	struct cluster *cluster = folders->cluster;
+
+	return folders->merge && may_change_pins(cluster) && !cluster_importing(cluster) &&
+	       is_in_step(cluster) && is_kubo_up(cluster);
+}
+
 int splits_restart(struct folders *folders, const struct buf *serials)
 {
 	struct splits *splits = folders->splits;
@@ -410,16 +418,16 @@ int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_versio
 
 static int copy_heads(const struct split *split, struct version_vector **ret)
 {
-	struct version_vector *heads = calloc(split->n_heads, sizeof(*heads));
+	struct version_vector *heads = calloc(split->n_mergeable, sizeof(*heads));
 	int r = heads ? 0 : -ENOMEM;
 
-	for (size_t i = 0; r == 0 && i < split->n_heads; i++)
+	for (size_t i = 0; r == 0 && i < split->n_mergeable; i++)
 		r = version_vector_copy(&heads[i], &split->pins[i]->vector);
 	if (r == 0) {
 		*ret = heads;
 		return 0;
 	}
-	for (size_t i = 0; heads && i < split->n_heads; i++)
+	for (size_t i = 0; heads && i < split->n_mergeable; i++)
 		version_vector_deinit(&heads[i]);
 	free(heads);
 	return r;
@@ -440,7 +448,7 @@ bool splits_take_merge(struct folders *folders, struct version_vector **ret, siz
 		   array_room(splits->attempts, splits->n_attempts) == 0 &&
 		   copy_heads(split, ret) == 0;
 	if (is_taken) {
-		*ret_n = split->n_heads;
+		*ret_n = split->n_mergeable;
 		splits->attempts[splits->n_attempts++] =
 		    (struct attempt){ census_actor_of(&split->pins[0]->vector), split->state,
 				      split->heads_hash };

@@ -30,6 +30,9 @@ void splits_free(struct folders *folders);
 /* Starts a new search for splits on the thread pool, if one is due. Called each second. */
 void splits_tick(struct folders *folders);
 
+/* Returns whether this peer could merge now, and has all announced changes. */
+bool splits_may_salvage(struct folders *folders);
+
 /* Schedules a rebuild of the index of current versions (present.h). Call it after scanning the
  * whole pinset. A serial is the number that the store gives to a pin. @serials holds the serial
  * (uint64_t) of each pin that is a current or earlier version of a name in files/. Returns 0 or
@@ -47,9 +50,9 @@ int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_versio
 void splits_problems(struct folders *folders, struct problems *problems);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
- * gets an array with the version vectors of at least two heads. The first of these heads is
- * allocated to this peer. The caller frees each vector and the array. The folder is not returned
- * again before splits_end_merge. */
+ * gets an array with the version vectors of at least two heads, whose roots are not lost. The first
+ * of these heads is allocated to this peer. The caller frees each vector and the array. The folder
+ * is not returned again before splits_end_merge. */
 bool splits_take_merge(struct folders *folders, struct version_vector **ret, size_t *ret_n);
 
 /*

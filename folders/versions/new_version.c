@@ -449,6 +449,8 @@ struct new_merge {
 	struct folders *folders;
 	struct retention_clock clock;
 	size_t n_results, n_parts;
+	bool is_salvage;
+	bool replaces; /* The result is an edit of the only input, which has no stamps. */
 	struct merge_part parts[]; /* the results, and then the inputs */
 };
 
@@ -492,15 +494,6 @@ static int check_pin(void *arg, const struct found *pin)
 	return 0;
 }
 
-static bool is_complete_here(const struct store_txn *txn, const struct cid *cid)
-{
-	struct status_row status;
-	struct pin_row row;
-
-	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-	       status.status == STATUS_PINNED;
-}
-
 /* Describes the result @i as an edit of the first input. The caller frees @ret_vector. */
 static int read_result(const struct new_merge *merge, size_t i, const struct store_txn *txn,
 		       struct version_change *ret, struct version_vector *ret_vector)
@@ -509,7 +502,8 @@ static int read_result(const struct new_merge *merge, size_t i, const struct sto
 	const uint8_t *vectors = (const uint8_t *)(merge->parts + merge->n_parts);
 
 	*ret = (struct version_change){ .name = result->name,
-					.base_is_safe = is_complete_here(txn, &own->cid),
+					.base_is_safe = history_is_usable(txn, &own->cid),
+					.replaces = merge->replaces,
 					.size = result->size,
 					.vector = ret_vector };
 	cid_copy(&ret->cid, &result->cid);
@@ -544,6 +538,9 @@ static int add_merge(const struct new_merge *merge, struct version_build *build)
 
 	if (r < 0)
 		return r;
+	if (merge->is_salvage) /* Any other head may have the salvage of another peer. */
+		checking.check.has_relative = found_is_present(&build->base) &&
+					      found_has_name(&build->base, build->change->name);
 	if (!heads_may_publish(&checking.check))
 		return err_set(build->superseding.e, -ECANCELED,
 			       "the merge is not needed any more: %s",
@@ -642,5 +639,8 @@ struct cluster_request *new_version_of_merge(struct folders *folders,
 	merge->folders = folders;
 	merge->n_results = n_results;
 	merge->n_parts = n_parts;
+	merge->is_salvage = n_inputs == 1;
+	merge->replaces =
+	    !version_vector_is_stamped(inputs) && version_vector_covers(results->vector, inputs);
 	return cluster_change_planned(&merge->plan);
 }

@@ -1,4 +1,7 @@
 /* Scenarios in which a merge meets lost content, or brings back what a loss hides. */
+#include <stdio.h>
+#include <string.h>
+
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -18,7 +21,268 @@ static void the_successor_of_a_dead_machine_gets_the_last_complete_version(void)
 	expect_within(2 * MINUTE, carol, "trip/plan.txt", plan);
 }
 
+/* ---- merging ---- */
+
+static void versions_with_a_lost_file_are_merged(void)
+{
+	struct cid photo;
+	int hotel, train;
+
+	share_a_folder(2);
+	save(alice, "trip/old/photo");
+	settle();
+	photo = block_of(alice, "trip/old/photo");
+	destroy_block(&photo);
+	notice_damage();
+	wait_for(MINUTE);
+	unplug(bob);
+	hotel = save(alice, "trip/hotel.txt");
+	train = save(bob, "trip/train.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+	expect_file("trip/train.txt", train);
+	expect_hole("trip/old/photo");
+	expect_conflicts(0);
+}
+
+/* Lets bob store his changes, send all of them but the first block of @path, and die. */
+static void lose_bob_and(const char *path)
+{
+	struct cid unsent;
+
+	wait_for(STORE_TIME);
+	unsent = block_of(bob, path);
+	send_all_but(bob, "trip", &unsent);
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+}
+
+static void a_merge_does_not_wait_for_a_hole_that_it_need_not_read(void)
+{
+	int hotel, train;
+
+	share_a_folder(3);
+	upload_half(bob, "trip/film");
+	destroy_machine(bob);
+	wait_for(MINUTE);
+	unplug(carol);
+	hotel = save(alice, "trip/hotel.txt");
+	train = save(carol, "trip/train.txt");
+	wait_for(STORE_TIME);
+	plug_in(carol);
+	expect_within(2 * MINUTE, alice, "trip/train.txt", train);
+	expect_within(MINUTE, carol, "trip/hotel.txt", hotel);
+	revive_machine(bob);
+	settle();
+	expect_conflicts(0);
+}
+
+static void a_merge_waits_for_a_folder_until_it_is_lost_and_the_readable_side_keeps_the_name(void)
+{
+	int ours, hotel;
+
+	share_a_folder(2);
+	save(alice, "trip/days/sunday");
+	settle();
+	unplug(alice);
+	block_kubo(bob);
+	ours = save(alice, "trip/days/monday");
+	save(bob, "trip/days/friday");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	plug_in(alice);
+	wait_for(MINUTE);
+	lose_bob_and("trip/days");
+	wait_for(12 * MINUTE);
+	if (look(alice, "trip/hotel.txt") == hotel)
+		wrong("the merge should wait for bob");
+	remove_peer(alice, bob);
+	expect_within(MINUTE, alice, "trip/hotel.txt", hotel);
+	settle();
+	expect_file("trip/days/monday", ours);
+}
+
+/* ---- salvaging ---- */
+
+/* Waits until @folder has a name with @part, and returns its path. */
+static struct shown await_name(struct machine *machine, const char *folder, const char *part)
+{
+	struct shown found = { .path = "" };
+
+	for (int i = 0; !*found.path; i++) {
+		struct buf names = BUF_INIT(0);
+
+		if (i == 18)
+			wrong("files/%s of %s has no name with %s", folder, machine->name, part);
+		wait_for(STORE_TIME);
+		files_list_folder(machine, folder, &names);
+		buf_each_text (name, &names)
+			if (strstr(name, part))
+				snprintf(found.path, sizeof(found.path), "%s%s%s", folder,
+					 *folder ? "/" : "", name);
+		buf_deinit(&names);
+	}
+	return found;
+}
+
+static void the_earlier_content_of_a_lost_file_comes_back_once_as_a_conflict_copy(void)
+{
+	const int plan = share_a_folder(3);
+	struct shown copy;
+
+	upload_half(bob, "trip/plan.txt");
+	destroy_machine(bob);
+	wait_for(MINUTE);
+	remove_peer(alice, bob);
+	copy = await_name(alice, "trip", ".conflict-");
+	settle();
+	expect_hole("trip/plan.txt");
+	expect_file(copy.path, plan);
+	expect_conflicts(1);
+	remove_file(alice, copy.path);
+	settle();
+	notice_damage();
+	let_a_week_pass();
+	settle();
+	expect_conflicts(0);
+}
+
+static void the_holder_with_the_kept_version_brings_back_a_lost_folder_and_the_hole_heals(void)
+{
+	int sunday, friday;
+
+	share_a_folder(2);
+	sunday = save(alice, "trip/days/sunday");
+	settle();
+	block_kubo(bob);
+	friday = save(bob, "trip/days/friday");
+	lose_bob_and("trip/days");
+	sleep_for(DAY);
+	add_member(carol, HOLDER);
+	wait_for(MINUTE);
+	let_a_week_pass();
+	await_name(carol, "trip", "days.conflict-");
+	settle();
+	expect_readable(sunday);
+	expect_hole("trip/days");
+	revive_machine(bob);
+	wait_for(MINUTE);
+	settle();
+	expect_file("trip/days/friday", friday);
+}
+
+static void a_single_machine_brings_back_the_earlier_content_of_a_rotten_file(void)
+{
+	const int plan = share_a_folder(1);
+	struct cid block;
+
+	save(alice, "trip/plan.txt");
+	settle();
+	block = block_of(alice, "trip/plan.txt");
+	destroy_block(&block);
+	notice_damage();
+	await_name(alice, "trip", ".conflict-");
+	settle();
+	expect_readable(plan);
+}
+
+/* Returns the write that only the lost head has. */
+static int lose_a_root(void)
+{
+	int hotel;
+
+	share_a_folder(3);
+	block_kubo(bob);
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	wait_for(MINUTE);
+	let_a_week_pass();
+	return hotel;
+}
+
+static void a_head_whose_root_is_lost_stays_apart_and_is_merged_when_it_returns(void)
+{
+	const int hotel = lose_a_root();
+	int bus, train;
+
+	await_name(alice, "", "trip~");
+	settle();
+	unplug(carol);
+	bus = save(alice, "trip/bus.txt");
+	train = save(carol, "trip/train.txt");
+	wait_for(STORE_TIME);
+	settle();
+	revive_machine(bob);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+	expect_file("trip/bus.txt", bus);
+	expect_file("trip/train.txt", train);
+	expect_conflicts(0);
+}
+
+static void a_head_whose_root_is_lost_can_be_removed(void)
+{
+	struct shown head;
+
+	lose_a_root();
+	head = await_name(alice, "", "trip~");
+	remove_unreadable(alice, head.path);
+	settle();
+	if (is_listed(carol, head.path) || look(carol, "trip/plan.txt") <= 0)
+		wrong("carol should have only trip");
+}
+
+static void a_folder_without_stamps_comes_back_if_its_root_is_lost(void)
+{
+	const int plan = share_a_folder(1);
+	struct cid root;
+
+	save(alice, "trip/hotel.txt");
+	settle();
+	root = block_of(alice, "trip");
+	destroy_block(&root);
+	notice_damage();
+	wait_for(MINUTE);
+	let_a_week_pass();
+	await_name(alice, "", "trip~");
+	settle();
+	expect_file("trip/plan.txt", plan);
+}
+
+static void an_older_head_takes_the_name_from_one_whose_root_is_lost(void)
+{
+	int train;
+
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	settle();
+	unplug(alice);
+	block_kubo(bob);
+	train = save(alice, "trip/train.txt");
+	wait_for(STORE_TIME);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	plug_in(alice);
+	wait_for(5 * MINUTE);
+	remove_peer(alice, bob);
+	expect_within(2 * MINUTE, carol, "trip/train.txt", train);
+	settle();
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
+	SCENARIO(versions_with_a_lost_file_are_merged),
+	SCENARIO(a_merge_does_not_wait_for_a_hole_that_it_need_not_read),
+	SCENARIO(a_merge_waits_for_a_folder_until_it_is_lost_and_the_readable_side_keeps_the_name),
+	SCENARIO(the_earlier_content_of_a_lost_file_comes_back_once_as_a_conflict_copy),
+	SCENARIO(the_holder_with_the_kept_version_brings_back_a_lost_folder_and_the_hole_heals),
+	SCENARIO(a_single_machine_brings_back_the_earlier_content_of_a_rotten_file),
+	SCENARIO(a_head_whose_root_is_lost_stays_apart_and_is_merged_when_it_returns),
+	SCENARIO(a_head_whose_root_is_lost_can_be_removed),
+	SCENARIO(a_folder_without_stamps_comes_back_if_its_root_is_lost),
+	SCENARIO(an_older_head_takes_the_name_from_one_whose_root_is_lost),
 	{ NULL },
 };

@@ -1,0 +1,356 @@
+#include "folders/merging/losses.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/pins/responsible.h"
+#include "folders/internal.h"
+#include "folders/merging/census.h"
+#include "store/holes.h"
+#include "store/last_versions.h"
+#include "types/hash.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/timer.h"
+
+#define SEARCH_MS timer_ms("merge_turn", 5000) /* the least pause between two searches */
+#define TURN_MS (2 * SEARCH_MS)                /* the wait for each member before this peer */
+#define PAUSE_MAX_MS (5 * 60 * 1000)
+#define REST_SHARE 100 /* A search adds a pause of so many times the duration of its reading. */
+
+struct loss {
+	uint64_t key;   /* a hash of the lost paths and the kept versions */
+	int64_t due_ms; /* INT64_MAX after the salvage */
+	int64_t pause_ms;
+	bool is_found; /* The running search has found the loss. */
+};
+
+/* A version of the folder of a head. */
+struct version {
+	struct version_vector vector; /* that of an origin, if the version has no stamps */
+	enum history_state state;
+	int64_t stored;
+	bool is_removed, lacks_root, has_copy;
+};
+
+/* A head with lost holes, and the other versions of its folder. */
+struct family {
+	const struct store_txn *txn;
+	struct version head;
+	bool has_name;          /* Peers without an edit of their own show the head. */
+	struct version *others; /* The latest one is first. */
+	size_t n;
+};
+
+/* ---- the versions of a folder ---- */
+
+static bool is_stamped(const struct version *version)
+{
+	return version_vector_is_stamped(&version->vector);
+}
+
+/* Without stamps, only the name tells that two versions belong to one folder. */
+static bool is_same_folder(const struct version *a, const struct version *b)
+{
+	return version_vector_related(&a->vector, &b->vector) ||
+	       (!(is_stamped(a) && is_stamped(b)) && strcmp(a->vector.name, b->vector.name) == 0);
+}
+
+static bool succeeds(const struct version *later, const struct version *earlier)
+{
+	return is_stamped(earlier) ? version_vector_supersedes(&later->vector, &earlier->vector)
+				   : later->stored > earlier->stored;
+}
+
+/* Takes @version, and adds it if it is another version of the folder. */
+static int add_version(struct family *family, struct version *version)
+{
+	const struct cid *cid = &version->vector.cid;
+	const bool belongs =
+	    !cid_equal(cid, &family->head.vector.cid) && is_same_folder(version, &family->head);
+	struct partial_copy copy;
+
+	if (!belongs || array_room(family->others, family->n) < 0) {
+		version_vector_deinit(&version->vector);
+		return belongs ? -ENOMEM : 0;
+	}
+	version->lacks_root = census_is_lost(family->txn, cid);
+	if (holes_get_copy(family->txn, cid, &copy) == 0)
+		version->has_copy = copy.is_usable;
+	family->others[family->n++] = *version;
+	return 0;
+}
+
+/* Adds the versions with the name @folder. */
+static int add_history(struct family *family, const char *folder)
+{
+	struct resolved resolved = { 0 };
+	int r = history_resolve(family->txn, folder, NULL, &resolved);
+
+	for (size_t i = 0; r == 0 && i < resolved.history.n; i++) {
+		const struct history_entry *entry = &resolved.history.entries[i];
+		struct version version = { .state = entry->state,
+					   .stored = entry->stored,
+					   .is_removed = entry->removed,
+					   .has_copy = entry->copy != HISTORY_NO_COPY };
+
+		r = last_versions_read_vector(family->txn, folder, &resolved.history, entry,
+					      &version.vector);
+		family->has_name |= entry == resolved.shown &&
+				    cid_equal(&version.vector.cid, &family->head.vector.cid);
+		if (r == 0)
+			r = add_version(family, &version);
+	}
+	resolved_deinit(&resolved);
+	return r;
+}
+
+static int compare_latest_first(const void *a, const void *b)
+{
+	const struct version *x = a, *y = b;
+	const int order =
+	    stamp_compare(version_vector_stamp(&y->vector), version_vector_stamp(&x->vector));
+
+	return is_stamped(x) || is_stamped(y) ? order
+					      : (y->stored > x->stored) - (y->stored < x->stored);
+}
+
+static int read_family(struct family *family, const struct pin *head)
+{
+	struct buf names = BUF_INIT(0);
+	int r = version_vector_of_pin(head, &family->head.vector);
+
+	if (r >= 0)
+		r = last_versions_list_names(family->txn, head, &family->head.vector, &names);
+	buf_each_text (folder, &names)
+		if (r == 0)
+			r = add_history(family, folder);
+	buf_deinit(&names);
+	if (family->n > 1)
+		qsort(family->others, family->n, sizeof(*family->others), compare_latest_first);
+	return r;
+}
+
+/* ---- what is salvaged ---- */
+
+/* Returns whether the head is about to be superseded or merged, which can bring content back too.
+ */
+static bool is_transient(const struct family *family)
+{
+	for (size_t i = 0; i < family->n; i++) {
+		const struct version *other = &family->others[i];
+
+		if (other->state == HISTORY_PRESENT &&
+		    version_vector_related(&other->vector, &family->head.vector) &&
+		    (succeeds(other, &family->head) ||
+		     (!other->lacks_root && !family->head.lacks_root)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether @kept is to be published in place of a head whose root is lost. A concurrent head
+ * is published again only to take the name, because peers without copies know of no loss. */
+static bool replaces_root(const struct family *family, const struct version *kept)
+{
+	if (kept->state == HISTORY_EARLIER ||
+	    (kept->state == HISTORY_PRESENT && !(family->has_name && is_stamped(kept))))
+		return false;
+	for (size_t i = 0; i < family->n; i++) {
+		const struct version *other = &family->others[i];
+
+		if (!other->lacks_root && succeeds(other, kept) &&
+		    (other->has_copy || !succeeds(&family->head, other)))
+			return false;
+	}
+	return true;
+}
+
+/* Fills @ret->kept. What precedes a removal of the folder stays removed. */
+static int choose_kept(const struct family *family, struct salvage *ret)
+{
+	int r = 0;
+
+	ret->kept = calloc(family->n + 1, sizeof(*ret->kept));
+	if (!ret->kept)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < family->n && !family->others[i].is_removed; i++) {
+		const struct version *kept = &family->others[i];
+
+		if (kept->has_copy && ret->lacks_root)
+			r = ret->n_kept == 0 && replaces_root(family, kept);
+		else if (kept->has_copy && kept->state != HISTORY_PRESENT)
+			r = holes_has_new(family->txn, &family->head.vector.cid, &kept->vector.cid);
+		if (r == 1)
+			r = version_vector_copy(&ret->kept[ret->n_kept++], &kept->vector);
+	}
+	return r < 0 ? r : version_vector_copy(&ret->head, &family->head.vector);
+}
+
+static int list_lost_paths(const struct store_txn *txn, const struct cid *head, struct buf *ret)
+{
+	struct hole_list holes;
+	struct hole hole;
+	struct cid block;
+	int r = 0;
+
+	holes_list(txn, head, &holes);
+	while (r == 0 && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		if (census_is_lost(txn, &block) && !memchr(hole.path, '\0', hole.path_len))
+			r = buf_append(ret, hole.path, hole.path_len) < 0 ? -ENOMEM
+									  : buf_byte(ret, 0);
+	}
+	return r;
+}
+
+/* After a downgrade, a whole copy can still have a list of holes. */
+static bool is_whole(const struct store_txn *txn, const struct cid *cid)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	       status.status == STATUS_PINNED;
+}
+
+/* Fills the zeroed @ret, which gets no kept version if @copy needs no salvage. Returns 0 or -errno.
+ */
+static int plan_salvage(const struct store_txn *txn, const struct partial_copy *copy,
+			struct salvage *ret)
+{
+	struct family family = { .txn = txn };
+	struct version_info info;
+	struct pin pin;
+	int r;
+
+	ret->lacks_root = family.head.lacks_root = census_is_lost(txn, &copy->cid);
+	if (!copy->is_version || (!copy->is_usable && !ret->lacks_root))
+		return 0;
+	pin_init(&pin);
+	r = pinset_read(txn, &copy->cid, &pin, NULL);
+	if (r < 0)
+		goto out;
+	version_info_read(&pin, &info);
+	family.head.stored = info.stored;
+	if (version_is_earlier(&info) || info.suffixed || pin.name.n == 0 ||
+	    pin.name.n > VERSION_VECTOR_NAME_MAX || is_whole(txn, &copy->cid))
+		goto out;
+	r = list_lost_paths(txn, &copy->cid, &ret->paths);
+	if (r < 0 || ret->paths.len == 0)
+		goto out;
+	r = read_family(&family, &pin);
+	if (r == 0 && !is_transient(&family))
+		r = choose_kept(&family, ret);
+out:
+	for (size_t i = 0; i < family.n; i++)
+		version_vector_deinit(&family.others[i].vector);
+	free(family.others);
+	version_vector_deinit(&family.head.vector);
+	pin_deinit(&pin);
+	return r;
+}
+
+static void plan_deinit(struct salvage *plan)
+{
+	for (size_t i = 0; i < plan->n_kept; i++)
+		version_vector_deinit(&plan->kept[i]);
+	free(plan->kept);
+	version_vector_deinit(&plan->head);
+	buf_deinit(&plan->paths);
+}
+
+/* ---- when it is salvaged ---- */
+
+/* Returns the entry for @plan, or NULL without memory. A new one is due after @rank turns. */
+static struct loss *note_loss(struct losses *losses, const struct salvage *plan, unsigned rank)
+{
+	uint64_t key = 0;
+	size_t i = 0;
+
+	for (size_t at = 0, n; at < plan->paths.len; at += n + 1) {
+		n = strlen((const char *)plan->paths.data + at);
+		key += hash_short(plan->paths.data + at, n);
+	}
+	for (size_t k = 0; k < plan->n_kept; k++)
+		key += hash_short(plan->kept[k].cid.bytes, plan->kept[k].cid.len);
+	while (i < losses->n && losses->v[i].key != key)
+		i++;
+	if (i == losses->n) {
+		if (array_room(losses->v, losses->n) < 0)
+			return NULL;
+		losses->v[losses->n++] =
+		    (struct loss){ key, clock_mono_ms() + rank * TURN_MS, SEARCH_MS };
+	}
+	losses->v[i].is_found = true;
+	return &losses->v[i];
+}
+
+static void note_result(struct loss *loss, int result)
+{
+	loss->due_ms = result == 0 ? INT64_MAX : clock_mono_ms() + loss->pause_ms;
+	if (result != -ECANCELED && loss->pause_ms < PAUSE_MAX_MS)
+		loss->pause_ms *= 2;
+}
+
+static void forget_ended(struct losses *losses)
+{
+	for (size_t i = losses->n; i-- > 0;) {
+		if (!losses->v[i].is_found)
+			losses->v[i] = losses->v[--losses->n];
+		losses->v[i].is_found = false;
+	}
+}
+
+void losses_search(struct losses *losses, struct folders *folders,
+		   const struct candidates_view *members, losses_salvage_fn salvage)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+	int64_t reading_ms = 0;
+	struct store_txn *txn;
+	bool has_copy = true;
+
+	while (has_copy && !atomic_load(&folders->is_drained) &&
+	       store_read(folders->cluster->opt.store, &txn) == 0) {
+		const int64_t began_ms = clock_mono_ms();
+		struct salvage plan = { .n_kept = 0 };
+		struct loss *loss = NULL;
+		int r = holes_next_copy(txn, &copy.cid, &copy);
+
+		has_copy = r == 0;
+		if (has_copy)
+			r = plan_salvage(txn, &copy, &plan);
+		store_read_end(txn);
+		reading_ms += clock_mono_ms() - began_ms;
+		if (r == 0 && plan.n_kept > 0)
+			loss = note_loss(
+			    losses, &plan,
+			    responsible_position(folders->cluster, members, true, &copy.cid));
+		if (loss && loss->due_ms <= clock_mono_ms())
+			note_result(loss, salvage(folders, &plan));
+		plan_deinit(&plan);
+	}
+	forget_ended(losses);
+	losses->search_ms +=
+	    reading_ms < PAUSE_MAX_MS / REST_SHARE ? REST_SHARE * reading_ms : PAUSE_MAX_MS;
+}
+
+bool losses_are_due(struct losses *losses, struct folders *folders)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+	struct store_txn *txn;
+
+	if (clock_mono_ms() < losses->search_ms ||
+	    store_read(folders->cluster->opt.store, &txn) < 0)
+		return false;
+	losses->search_ms = clock_mono_ms() + SEARCH_MS;
+	while (holes_next_copy(txn, &copy.cid, &copy) == 0 && !copy.is_version)
+		;
+	store_read_end(txn);
+	return copy.is_version;
+}
+
+void losses_deinit(struct losses *losses)
+{
+	free(losses->v);
+}
