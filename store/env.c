@@ -189,6 +189,10 @@ static int make_id(struct store *store)
 		return r;
 	if (getrandom(id, sizeof(id), 0) != sizeof(id))
 		return -EIO;
+	/* A store without an ID is new, and LMDB does not sync the name of its file. */
+	r = store->temporary ? 0 : path_fsync_dir(store->folder);
+	if (r < 0 && r != -EINVAL)
+		return r;
 	r = store_write(store, &txn);
 	return r < 0 ? r : store_write_end(txn, meta_put(txn, "id", id, sizeof(id)));
 }

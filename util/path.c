@@ -113,6 +113,22 @@ bool path_is_empty(const char *dir)
 	return r == 0 || r == -ENOENT;
 }
 
+/* Creates the folder @path unless it exists. A power failure could otherwise take a new folder
+ * away with all the files that were synced in it. */
+static int create_durably(const char *path, mode_t mode)
+{
+	int r;
+
+	if (mkdir(path, mode) < 0)
+		return errno == EEXIST ? 0 : -errno;
+	r = path_fsync_parent(path);
+	/* The parent may be unreadable, and some file systems cannot sync folders. */
+	if (r == 0 || r == -EACCES || r == -EINVAL)
+		return 0;
+	rmdir(path); /* The next call must not take the folder for durable. */
+	return r;
+}
+
 int path_mkdirs(const char *path, mode_t mode, struct err *e)
 {
 	char *copy = strdup(path), *cursor;
@@ -126,8 +142,9 @@ int path_mkdirs(const char *path, mode_t mode, struct err *e)
 		if (saved != '/' && saved != '\0')
 			continue;
 		*cursor = '\0';
-		if (mkdir(copy, mode) < 0 && errno != EEXIST)
-			r = err_sys(e, -errno, "cannot create folder %s", copy);
+		r = create_durably(copy, mode);
+		if (r < 0)
+			err_sys(e, r, "cannot create folder %s", copy);
 		*cursor = saved;
 		if (saved == '\0')
 			break;
