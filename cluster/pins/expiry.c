@@ -404,8 +404,13 @@ void expiry_tick(struct cluster *cluster)
 	struct store_txn *txn;
 
 	confirm_date(cluster);
-	if (cluster->opt.offline || cluster->opt.config->follower_mode)
+	if (cluster->opt.offline)
 		return;
+	/* A follower removes no pins, but its records need a date to end. */
+	if (cluster->opt.config->follower_mode) {
+		atomic_store(&cluster->expiry->now_s, clock_now_s());
+		return;
+	}
 	atomic_store(&cluster->expiry->now_s, cluster_time_s(cluster));
 	/* The expiry of a newcomer's pin must not remove a pin of the cluster with that CID. */
 	if (cluster->expiry->removing || newcomer_is_joining(newcomer_state(cluster)))

@@ -1,0 +1,82 @@
+#!/usr/bin/env bats
+# How long records last on peers with a real Kubo, whose clocks are wrong, or which are switched off or suspended.
+# shellcheck disable=SC2154,SC2034 # what the libraries set and use
+# bats file_tags=root
+load ../bats/lib/common
+load ../bats/lib/archive
+load lib/hosts
+load lib/merge
+load lib/healing
+load lib/restoring
+load lib/trouble
+
+DAY=86400
+
+setup_file() {
+	journey_begin
+	have_kubo || return 0
+	kubo_hosts 1 2
+}
+
+setup() {
+	restoring_setup
+	program=$(troubled)
+	set_clocks 0 0
+}
+
+teardown() {
+	healing_log
+}
+
+# set_clocks DAYS DAYS: advances the dates of both hosts, and the times since their boots.
+set_clocks() {
+	disturb 1 $(($1 * DAY)) 0 $(($2 * DAY))
+	disturb 2 $(($1 * DAY)) 0 $(($2 * DAY))
+}
+
+stop_both() {
+	pinfs_stop "$M"
+	pinfs_stop "$M2"
+}
+
+has_record() {
+	grep -x chapter "$F1"/~versions/*Z/thesis/text
+}
+
+leave_only_a_record() {
+	share thesis text:chapter
+	cid=$(store thesis)
+	await_copies "$cid"
+	rm "$M/pins/$cid.json"
+	wait_for 30 has_record
+}
+
+# The change of a folder makes the peer look at its records at once.
+ends_record() {
+	put "$F1/other" "text$RANDOM:new"
+	sync "$F1/other"
+	fails has_record && fails kubo_pins 1 "$cid"
+}
+
+@test "the time switched off counts if another peer's clock has agreed before and afterwards" {
+	PINFS=$program cluster_start
+	leave_only_a_record
+	stop_both
+	set_clocks 8 0
+	PINFS=$program cluster_start
+	wait_for 60 ends_record
+}
+
+@test "a record of release 0.2.0 survives a start with a wrong date, and ends after a week of suspension" {
+	skip_without_release d61bf9fc
+	PINFS=$(release_program d61bf9fc) cluster_start
+	leave_only_a_record
+	stop_both
+	set_clocks 365 0
+	PINFS=$program cluster_start
+	share notes text:first
+	change 1 notes text:second
+	has_record
+	set_clocks 372 7
+	wait_for 60 ends_record
+}
