@@ -286,8 +286,12 @@ static int search_history(struct search *search, const char *folder, const struc
 static bool had_copy(const struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
+	struct partial_copy copy;
 	struct pin_row row;
 
+	/* A handover sets was_pinned even for a copy whose holes are awaited. */
+	if (holes_get_copy(txn, cid, &copy) == 0 && copy.has_root && copy.is_surveyed)
+		return copy.is_usable || copy.was_whole;
 	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 	       (status.status == STATUS_PINNED || status.was_pinned);
 }

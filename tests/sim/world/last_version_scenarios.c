@@ -1,8 +1,11 @@
 /* Scenarios in which a holder has to keep a version, because its successor lacks content. */
 #include <string.h>
 
+#include "daemon/daemon_internal.h"
+#include "store/notes.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -94,9 +97,24 @@ static void a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder(voi
 		wrong("two holders have plan.txt, but no folder shows it");
 }
 
-static void expect_kept(struct machine *machine, const struct cid *version, bool is_expected)
+/* Returns 1 if @cid, which must have left the pinset, is a last version. */
+static int is_last_version(struct daemon *daemon, void *cid)
 {
-	if (copies_include(machine, version) != is_expected)
+	struct store_txn *txn;
+	struct pin_row row;
+	struct note note;
+	int r;
+
+	need(store_read(daemon->store, &txn) == 0);
+	need(pinset_find(txn, cid, &row) < 0);
+	r = notes_find_last_version(txn, cid, &note);
+	store_read_end(txn);
+	return r == 0;
+}
+
+static void expect_kept(struct machine *machine, struct cid *version, bool is_expected)
+{
+	if (peer_call(machine, is_last_version, version) != is_expected)
 		wrong("%s should %s %s", machine->name, is_expected ? "keep" : "not keep",
 		      copies_block_text(version).s);
 }
@@ -105,7 +123,7 @@ static void files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_
 {
 	struct cid before;
 
-	share_a_folder(2);
+	share_a_folder(3);
 	save(alice, "work/report.txt");
 	settle();
 	before = block_of(alice, "trip");
@@ -116,7 +134,6 @@ static void files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_
 	wait_for(MINUTE);
 	destroy_machine(bob);
 	remove_peer(alice, bob);
-	let_a_week_pass();
 	let_a_week_pass();
 	expect_kept(alice, &before, true);
 	expect_report(alice, "keeps the version of files/trip", true);
@@ -174,6 +191,40 @@ static void a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited(
 	expect_report(alice, "keeps the version", false);
 }
 
+static void a_former_holder_keeps_and_reports_the_version_before_a_hole(void)
+{
+	struct cid before;
+
+	share_a_folder(3);
+	before = block_of(alice, "trip");
+	upload_half(bob, "trip/film");
+	destroy_machine(bob);
+	remove_peer(alice, bob);
+	let_a_week_pass();
+	remove_peer(alice, carol);
+	wait_for(20 * MINUTE);
+	expect_kept(carol, &before, true);
+	expect_report(carol, "keeps the version of files/trip", true);
+}
+
+static void changes_of_a_version_that_is_shown_under_a_new_name_are_merged(void)
+{
+	const int plan = share_a_folder(2);
+	int hotel;
+
+	block_kubo(bob);
+	rename_folder(bob, "trip", "summer");
+	wait_for(STORE_TIME);
+	stop(bob);
+	expect_within(MINUTE, alice, "summer/plan.txt", plan);
+	hotel = save(alice, "summer/hotel.txt");
+	wait_for(MINUTE);
+	settle();
+	expect_file("summer/plan.txt", plan);
+	expect_file("summer/hotel.txt", hotel);
+	expect_conflicts(0);
+}
+
 static void let_the_plan_rot(void)
 {
 	const struct cid plan = block_of(alice, "trip/plan.txt");
@@ -216,5 +267,7 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited),
 	SCENARIO(versions_with_the_same_rotten_block_are_not_kept),
 	SCENARIO(a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole),
+	SCENARIO(a_former_holder_keeps_and_reports_the_version_before_a_hole),
+	SCENARIO(changes_of_a_version_that_is_shown_under_a_new_name_are_merged),
 	{ NULL },
 };
