@@ -18,7 +18,6 @@
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "folders/internal.h"
-#include "folders/merging/splits.h"
 #include "folders/versions/sweep.h"
 #include "store/checks.h"
 #include "store/holes.h"
@@ -90,11 +89,6 @@ static int read_verdict(const struct store_txn *txn, const struct note *note,
 		reading->rows += reading->history.n;
 	}
 	return last_versions_judge(txn, note, &reading->history, reading->context, ret);
-}
-
-static int list_relatives(void *folders, const struct version_vector *vector, struct buf *ret)
-{
-	return splits_list_relatives(folders, vector, ret);
 }
 
 /* While an import is applied, or names are being indexed, a name can seem to be gone. */
@@ -365,7 +359,7 @@ void last_copy_tick(struct folders *folders)
 	if (last_copy->running || !cluster->tracker || cluster->closing ||
 	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	if (has_all_names(txn) && sweep_awaited_moves(folders, &last_copy->context.moves))
+	if (has_all_names(txn) && sweep_read_context(folders, &last_copy->context))
 		collect(last_copy, txn);
 	store_read_end(txn);
 	/* If this peer is behind, a change that it has not received yet may restore the name. */
@@ -400,8 +394,6 @@ int last_copy_new(struct folders *folders)
 	if (!folders->last_copy)
 		return -ENOMEM;
 	folders->last_copy->folders = folders;
-	folders->last_copy->context =
-	    (struct last_context){ .list_relatives = list_relatives, .arg = folders };
 	folders->last_copy->questions.times = &folders->last_copy->times;
 	folders->last_copy->started_ms = clock_mono_ms();
 	return 0;

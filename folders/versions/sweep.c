@@ -46,7 +46,7 @@
 /* A version that arrives over this long after it was stored may come from an import. */
 #define PROMPT_S 2
 
-/* The results for sweep_awaited_moves and sweep_has_failed_move. */
+/* The results for sweep_read_context and sweep_has_failed_move. */
 struct moves {
 	struct awaited_moves awaited;
 	bool has_failed;
@@ -650,14 +650,19 @@ void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed)
 	sweep->search_due |= r < 0;
 }
 
-bool sweep_awaited_moves(const struct folders *folders, struct awaited_moves *ret)
+static int list_relatives(void *folders, const struct version_vector *vector, struct buf *ret)
+{
+	return splits_list_relatives(folders, vector, ret);
+}
+
+bool sweep_read_context(struct folders *folders, struct last_context *ret)
 {
 	const struct sweep *sweep = folders->sweep;
 
-	*ret = sweep->moves.awaited;
+	*ret = (struct last_context){ sweep->moves.awaited, list_relatives, folders };
 	if (sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
 	    sweep->invalidations != folders->cluster->invalidations)
-		ret->latest = INT64_MAX;
+		ret->moves.latest = INT64_MAX;
 	return sweep->moves.are_known;
 }
 

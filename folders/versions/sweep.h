@@ -18,8 +18,8 @@
 
 #include "types/problem.h"
 
-struct awaited_moves;
 struct folders;
+struct last_context;
 
 /* Allocates folders.sweep, the state of this module. Also makes the expiry module
  * (cluster/pins/expiry.h) keep earlier versions longer while this peer has no contact with the
@@ -43,10 +43,9 @@ void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed);
  * earlier version for each new one. */
 void sweep_note_new_version(struct folders *folders);
 
-/* Copies the awaited moves (store/last_versions.h) that the last pass has found to @ret. The latest
- * one is unknown while a pass has yet to read changed pins. Returns false before the first pass,
- * and after one that has failed. */
-bool sweep_awaited_moves(const struct folders *folders, struct awaited_moves *ret);
+/* Fills @ret (store/last_versions.h) from the last pass. The latest move is unknown while a pass
+ * has yet to read changed pins. Returns false before the first pass, and after a failed one. */
+bool sweep_read_context(struct folders *folders, struct last_context *ret);
 
 /* Returns whether the destination of an awaited move has an accepted hole. */
 bool sweep_has_failed_move(const struct folders *folders);

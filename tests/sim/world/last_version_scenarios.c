@@ -225,6 +225,16 @@ static void changes_of_a_version_that_is_shown_under_a_new_name_are_merged(void)
 	expect_conflicts(0);
 }
 
+static void a_holder_shows_its_last_version_after_any_failure_to_fetch(void)
+{
+	const int plan = share_a_folder(2);
+
+	stop_kubo(bob);
+	save(alice, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	expect_within(SECOND, bob, "trip/plan.txt", plan);
+}
+
 static void let_the_plan_rot(void)
 {
 	const struct cid plan = block_of(alice, "trip/plan.txt");
@@ -269,5 +279,6 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole),
 	SCENARIO(a_former_holder_keeps_and_reports_the_version_before_a_hole),
 	SCENARIO(changes_of_a_version_that_is_shown_under_a_new_name_are_merged),
+	SCENARIO(a_holder_shows_its_last_version_after_any_failure_to_fetch),
 	{ NULL },
 };
