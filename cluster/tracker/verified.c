@@ -37,6 +37,22 @@ static bool counts_unrecorded(const struct tracker *tracker, uint64_t serial, bo
 	       (!is_version || serial < checks_limits(tracker->opt.store)->unrecorded_below);
 }
 
+/* Returns whether the last scrub may have missed the copy of @cid, which has @record. A scrub finds
+ * copies by their status, which a pin loses when it leaves the pinset, as in a reset. */
+static bool has_missed_scrub(const struct store_txn *txn, const struct cid *cid,
+			     const struct check_record *record)
+{
+	struct scrub_record scrub;
+	struct status_row status;
+	struct pin_row row;
+
+	checks_get_scrub(txn, &scrub);
+	if (record->checked_ns >= scrub.began_ns)
+		return false;
+	return pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
+	       !status_was_pinned(&status);
+}
+
 enum proof verified_proof(const struct tracker *tracker, const struct store_txn *txn,
 			  uint64_t serial, const struct pin *pin, const struct status_row *status)
 {
@@ -44,6 +60,8 @@ enum proof verified_proof(const struct tracker *tracker, const struct store_txn 
 	const int r = checks_get(txn, &pin->cid, &record);
 	bool is_version;
 
+	if (r == 0 && has_missed_scrub(txn, &pin->cid, &record))
+		return PROOF_NONE;
 	if (r != -ENOENT)
 		return r == 0 && !record.is_doubted ? PROOF_COPY : PROOF_NONE;
 	is_version = verified_is_version(pin);
@@ -300,7 +318,7 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 				    (!holes_are_current(txn, &copy) || since_ns != 0 ||
 				     partial_read(txn, &pin->cid, &own));
 		record.is_doubted |= !copy.has_root && !cid_equal(cid, &pin->cid);
-	} else if (r < 0 && (r != -ENOENT || !counts)) {
+	} else if (r == 0 ? has_missed_scrub(txn, cid, &record) : r != -ENOENT || !counts) {
 		return false;
 	}
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))

@@ -119,6 +119,24 @@ static void a_scrub_begins_by_itself_within_a_month(void)
 	expect_healed(0, bob, &block);
 }
 
+/* The second version would take the first one as its base, and so skip the damaged file. */
+static void a_copy_that_a_scrub_has_missed_during_a_reset_is_checked_when_it_returns(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	save(alice, "trip/hotel.txt");
+	settle();
+	block = spoil(bob, "trip/plan.txt", BLOCK_MISSING);
+	unplug(bob);
+	reset_state(bob);
+	scrub(bob);
+	wait_for(STORE_TIME);
+	plug_in(bob);
+	expect_healed(5 * MINUTE, bob, &block);
+	settle();
+}
+
 /* Once the clock is right again, the earlier checks seem to be later than the start of the scrub.
  */
 static void a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy(void)
@@ -404,6 +422,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(by_rpc_a_scrub_heals_with_repo_verify),
 	SCENARIO(a_scrub_during_a_collection_heals_what_the_collection_deletes),
 	SCENARIO(a_scrub_begins_by_itself_within_a_month),
+	SCENARIO(a_copy_that_a_scrub_has_missed_during_a_reset_is_checked_when_it_returns),
 	SCENARIO(a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy),
 	SCENARIO(a_scrub_checks_a_copy_that_was_being_fetched_when_the_clock_was_set_back),
 	SCENARIO(a_scrub_checks_such_a_copy_also_if_the_clock_was_set_back_by_seconds),
