@@ -24,6 +24,7 @@ struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
 	bool is_unsaved;  /* @list has later times than SEEN_FILE */
+	bool has_file;    /* SEEN_FILE existed at the start, or its name is synced */
 	int64_t saved_ms; /* the monotonic time of the start, or of the last save */
 	atomic_bool had_member; /* this peer has ever noted a member */
 };
@@ -40,7 +41,8 @@ int seen_new(struct cluster *cluster)
 	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
 	/* This peer writes the file only after it has met a member. So the file counts even if a
 	 * power failure has left it empty. */
-	atomic_init(&cluster->seen->had_member, path_has(cluster->opt.data_folder, SEEN_FILE));
+	cluster->seen->has_file = path_has(cluster->opt.data_folder, SEEN_FILE);
+	atomic_init(&cluster->seen->had_member, cluster->seen->has_file);
 	return r;
 }
 
@@ -191,6 +193,9 @@ void seen_save(struct cluster *cluster)
 		return;
 	cluster->seen->is_unsaved = false;
 	peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
+	/* The name of the file says that this peer has had a member, so it must be durable. */
+	if (!cluster->seen->has_file && path_has(cluster->opt.data_folder, SEEN_FILE))
+		cluster->seen->has_file = path_fsync_dir(cluster->opt.data_folder) == 0;
 }
 
 void seen_note_return(struct cluster *cluster, const struct peerid *peer)
