@@ -11,7 +11,7 @@ foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo
 endforeach
 
 world = executable('world',
-  'system/chance.c', 'system/ciphers.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/network.c', 'system/replace.c',
+  'system/chance.c', 'system/ciphers.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/names.c', 'system/network.c', 'system/replace.c',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',

@@ -15,6 +15,7 @@
 
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/descriptors.h"
+#include "tests/sim/world/system/names.h"
 #include "tests/sim/world/system/replace.h"
 #include "util/list.h"
 
@@ -162,6 +163,7 @@ void disk_lose_power(const struct machine *machine)
 			undo_last(file);
 		write_back(file, NEVER);
 	}
+	names_lose_power(machine);
 }
 
 /* ---- syncs ---- */
@@ -190,6 +192,8 @@ REPLACE("fsync", int replaced_fsync(int fd))
 	if (file) {
 		file->syncs--;
 		write_back(file, began);
+	} else if (fstat(fd, &status) == 0 && S_ISDIR(status.st_mode)) {
+		names_sync_folder(fd, began);
 	}
 	return 0;
 }
@@ -373,6 +377,7 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 
 void disk_remove(const char *path)
 {
+	names_sync_tree(path);
 	need(nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0 ||
 	     errno == ENOENT);
 }

@@ -2,9 +2,9 @@
  * The disks of the machines. Their files are real, in a temporary folder. The simulation records
  * how to undo each write that no sync has covered, so that a power failure can lose it.
  *
- * A file loses only its last writes, each as a whole. Changes of names and of mapped memory count
+ * A file loses only its last writes, each as a whole. Changes of mapped memory count
  * as durable at once, and ftruncate and a write with O_DSYNC sync the whole file. The journeys with
- * real file systems cover the rest.
+ * real file systems cover the rest. names.h says which changes of names are lost.
  */
 #pragma once
 
@@ -35,7 +35,8 @@ void disk_wait_for_sync(void);
 /* Closes the files that the process of @machine has left open. */
 void disk_close_files(const struct machine *machine);
 
-/* Undoes, in each file of @machine, the writes since some moment after its last sync. */
+/* Undoes, in each file and folder of @machine, the changes since some moment after its last sync.
+ */
 void disk_lose_power(const struct machine *machine);
 
 /* Replaces the folder @to by a copy of @from. Both are names for disk_folder. No running peer may
