@@ -1,7 +1,6 @@
 #include "ipfs/kubo_frame.h"
 
 #include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 
 #include "ipfs/kubo_call.h"
@@ -199,6 +198,8 @@ int kubo_frame_build(struct kubo *kubo, const struct kubo_frame_options *opt,
 	struct kubo_walk_options walk = { .purpose = KUBO_WALK_COPY,
 					  .tree.root = opt->root,
 					  .repository = opt->repository };
+	unsigned long long salt = 0;
+	int r;
 
 	if (!call)
 		return -ENOMEM;
@@ -206,9 +207,11 @@ int kubo_frame_build(struct kubo *kubo, const struct kubo_frame_options *opt,
 	call->opt = *opt;
 	call->sink = (struct kubo_walk_sink){ .has = on_link, .receive = on_block };
 	walk.sink = &call->sink;
-	snprintf(call->title, sizeof(call->title), "pinfs frame %08x%08x", randombytes_random(),
-		 randombytes_random());
-	return note_start(call, kubo_walk(kubo, &walk, on_walked, call, &call->request), ret_call);
+	r = uv_random(NULL, NULL, &salt, sizeof(salt), 0, NULL);
+	snprintf(call->title, sizeof(call->title), "pinfs frame %016llx", salt);
+	if (r == 0)
+		r = kubo_walk(kubo, &walk, on_walked, call, &call->request);
+	return note_start(call, r, ret_call);
 }
 
 /* ---- pinning ---- */

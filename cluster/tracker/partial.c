@@ -235,31 +235,6 @@ void partial_request_review(struct tracker *tracker)
 	partial_summarize(tracker);
 }
 
-int tracker_each_damage(struct tracker *tracker, tracker_damage_fn each, void *arg)
-{
-	struct partial_copy copy = { .n_holes = 0 };
-	struct known_hole known;
-	struct hole_list holes;
-	struct store_txn *txn;
-	int r = store_read(tracker->opt.store, &txn);
-
-	if (r < 0)
-		return r;
-	while (r == 0 && holes_next_copy(txn, &copy.cid, &copy) == 0) {
-		if (!is_kept(tracker, txn, &copy.cid))
-			continue;
-		holes_list(txn, &copy.cid, &holes);
-		while (r == 0 && next_hole(txn, &holes, &known)) {
-			char *path = strndup(known.hole.path, known.hole.path_len);
-
-			r = path ? each(arg, &copy.cid, cid_text(&known.cid).s, path) : -ENOMEM;
-			free(path);
-		}
-	}
-	store_read_end(txn);
-	return r;
-}
-
 /* ---- the result of a walk ---- */
 
 bool partial_may_frame(const struct tracker *tracker, bool is_version)

@@ -98,8 +98,9 @@ static int write_damage(struct store_txn *txn, struct outcome *outcome)
 	if (copy_check_is_survey(check) && (reasons & KEEP_FOR_PINSET))
 		return confirm_survey(txn, outcome);
 	checks_get(txn, &outcome->cid, &record);
-	findings.is_surveyed =
-	    copy_check_is_survey(check) && record.damaged_ns == recheck->record.damaged_ns;
+	findings.is_surveyed = copy_check_is_survey(check) &&
+			       record.damaged_ns == recheck->record.damaged_ns &&
+			       !verified_is_stale(txn, &check->base);
 	outcome->spreads = check->is_scrub;
 	if (outcome->spreads)
 		r = verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,

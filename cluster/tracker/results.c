@@ -126,16 +126,6 @@ static int save_was_pinned(struct store_txn *txn, const struct cid *cid)
 	return pin_state_move(txn, row.serial, from, &status);
 }
 
-/* Returns whether damage was found in the base after the check had chosen it. */
-static bool has_stale_base(const struct store_txn *txn, const struct op *op)
-{
-	struct check_record record;
-
-	return (op->is_verified || op->holes.is_surveyed) && cid_defined(&op->check.base.cid) &&
-	       checks_get(txn, &op->check.base.cid, &record) == 0 && record.damaged_ns != 0 &&
-	       record.damaged_ns != op->check.base.damaged_ns;
-}
-
 /* Updates the record of the copy (verified.h). A check that was overtaken by new damage proves
  * nothing, so its pin is queued again. */
 static int save_record(struct store_txn *txn, struct op *op)
@@ -149,7 +139,8 @@ static int save_record(struct store_txn *txn, struct op *op)
 		return r;
 	checks_get(txn, &op->cid, &record);
 	if ((op->result == STATUS_PINNED || op->holes.is_surveyed) && !op->is_obsolete &&
-	    (record.damaged_ns != op->damaged_ns || has_stale_base(txn, op))) {
+	    (record.damaged_ns != op->damaged_ns ||
+	     (op->check.cid && verified_is_stale(txn, &op->check.base)))) {
 		op->result = STATUS_PIN_QUEUED;
 		op->error[0] = '\0';
 	}

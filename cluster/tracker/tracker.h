@@ -310,15 +310,6 @@ void tracker_check_leave(struct tracker_check *check);
  * this peer has a copy of the pin, that copy stops counting until a check has found it whole. */
 void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const struct cid *block);
 
-/* Receives the CID of a bad @block as text, and its @path in the pin @cid. The path can be empty,
- * and can have any bytes. A result other than 0 ends the listing. */
-typedef int (*tracker_damage_fn)(void *arg, const struct cid *cid, const char *block,
-				 const char *path);
-
-/* Calls @each for the bad blocks of all damaged copies, and returns its last result. Any thread may
- * call it. */
-int tracker_each_damage(struct tracker *tracker, tracker_damage_fn each, void *arg);
-
 /* Adds the @marks that a walk needs with the partial copy @cid as its base, and the @holes of that
  * copy. Either may be NULL. Returns 0, -ENOENT unless the copy is surveyed, or another -errno. Any
  * thread may call it. */

@@ -326,7 +326,7 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	cid_copy(&ret->cid, cid);
 	cid_copy(&ret->pin, is_partial ? partial_pin(&copy) : cid);
 	ret->checked = is_partial ? copy.checked : verified_time(tracker, record.checked_ns);
-	ret->damaged_ns = record.damaged_ns;
+	ret->n_holes = copy.n_holes;
 	ret->is_partial = is_partial;
 	return true;
 }
@@ -427,4 +427,17 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 			find_nearest(tracker, txn, pin, &history, since_ns, ret);
 	}
 	history_deinit(&history);
+}
+
+/* A survey ends the doubt that damage has raised, so any later survey counts as damage. */
+bool verified_is_stale(const struct store_txn *txn, const struct walk_base *base)
+{
+	struct check_record record;
+	struct partial_copy copy;
+
+	if (!cid_defined(&base->cid) || checks_get(txn, &base->cid, &record) < 0)
+		return false;
+	return record.damaged_ns != 0 ||
+	       (partial_read(txn, &base->cid, &copy) &&
+		(copy.n_holes > base->n_holes || copy.checked.ns != base->checked.ns));
 }

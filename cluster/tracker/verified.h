@@ -82,7 +82,7 @@ int verified_distrust_survey(struct store_txn *txn, struct tracker *tracker, con
 struct walk_base {
 	struct cid cid; /* It is undefined if there is no base. */
 	struct check_time checked;
-	int64_t damaged_ns; /* check_record.damaged_ns at the time of the choice */
+	uint64_t n_holes; /* at the time of the choice */
 	bool is_partial;
 	struct cid pin; /* what Kubo pins for it: @cid, or a frame */
 };
@@ -93,3 +93,6 @@ struct walk_base {
  * pin_update; and the nearest version with the same name. Kubo may have lost the result. */
 void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
 			const struct cid *neighbour, int64_t since_ns, struct walk_base *ret);
+
+/* Returns whether damage was found in @base after its choice. Any thread may call it. */
+bool verified_is_stale(const struct store_txn *txn, const struct walk_base *base);

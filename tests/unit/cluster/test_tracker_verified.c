@@ -269,18 +269,15 @@ static void report_damage(struct fix *f, unsigned i)
 	fix_settle(f, 0);
 }
 
-static int count_damage(void *n, const struct cid *cid, const char *block, const char *path)
-{
-	assert_string_equal("a/b", path);
-	++*(unsigned *)n;
-	return 0;
-}
-
 static unsigned damaged_blocks(struct fix *f)
 {
+	struct store_txn *txn = store_fix_read(&f->s);
+	struct partial_copy copy = { .n_holes = 0 };
 	unsigned n = 0;
 
-	tracker_each_damage(f->t, count_damage, &n);
+	while (holes_next_copy(txn, &copy.cid, &copy) == 0)
+		n += (unsigned)copy.n_holes;
+	store_read_end(txn);
 	return n;
 }
 
