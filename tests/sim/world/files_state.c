@@ -137,7 +137,7 @@ static int list_damaged(struct daemon *daemon, void *lines)
 	struct store_txn *txn;
 
 	need(store_read(daemon->store, &txn) == 0);
-	need(damaged_write_lines(cluster_tracker(daemon->cluster), txn, lines) == 0);
+	need(damaged_write_lines(txn, lines) == 0);
 	store_read_end(txn);
 	return buf_terminate(lines);
 }
