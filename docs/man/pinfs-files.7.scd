@@ -66,6 +66,19 @@ While Kubo lacks a file of one raw block, the size that its folder states is
 shown. If that was too small, the next open fails once with EIO, so that no copy
 is cut short.
 
+A file or folder in _status/damaged_ can be removed, renamed and replaced. Its
+backups are protected as follows. The error is EIO within a second, or that of
+the timeout while an upload is merely interrupted.
+
+- Opening such a file only for reading fails. With O_RDWR, its other parts can
+  be read.
+- *stat* fails for *cp*, *mv* and *install*, unless the file is at or below
+  their last operand.
+- If the type of the entry is unknown, *stat* fails for all other programs too,
+  except *rm*. So *rm*, and a file that is put in its place, can also remove a
+  lost folder.
+- A large folder lists the names that it still has, and ends with the error.
+
 ## When the present version cannot be fetched
 
 A holder keeps its version of a folder, even beyond its expiry, until it has a
