@@ -129,8 +129,9 @@ static int report_files(struct report *report, const struct folder *folder, enum
 	if (is_inner && copy->is_surveyed)
 		problems_add_fact(problems,
 				  fact_number("machines", 1 + members.n_whole + members.n_usable));
-	/* Otherwise the path may show another version, whose file must not be removed. */
-	if (folder->is_alone && copy->is_usable)
+	/* No removal is advised if the path may show another version, or if a reachable machine has
+	 * the file. */
+	if (folder->is_alone && copy->is_usable && !members.is_offered && members.n_whole == 0)
 		problems_add_fact(problems,
 				  fact_text("path", path_of(folder->name, &files.named[0]).s));
 	return 0;

@@ -86,12 +86,14 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"{machines} {machines|machine|machines}, although copies with missing files do not "
 		"count{end}",
 		{ { ". ", "status/damaged has all paths", .when = "more" },
-		  { ". ", "Start {peers}, or write a machine that is gone for good to peers/remove",
-		    .page = "start {peers}, or remove a machine that is gone for good",
+		  { ". ",
+		    "Start or connect {peers}. If a machine is gone for good, write its name to "
+		    "peers/remove",
+		    .page = "start or connect {peers}. If a machine is gone for good, remove it",
 		    .when = "peers", .kind = REMEDY_SHOW_PEERS },
 		  { ". ", "If you have an archive, run `echo FOLDER > archive/heal`" },
 		  { ". ",
-		    "Otherwise see \"Missing files\" in docs/recovery.md", .unless = "path" },
+		    "Otherwise see docs/recovery.md#missing-files", .unless = "path" },
 		  { ". ",
 		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
 		    "`cp -a` if you have a backup. If a folder still lists files, move them out first",

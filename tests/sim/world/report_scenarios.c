@@ -1,4 +1,6 @@
 /* Scenarios in which the rules 8 to 10 of the judge apply. */
+#include <string.h>
+
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/reports.h"
@@ -130,6 +132,52 @@ static void an_automatic_collection_that_finds_no_kubo_is_no_lasting_problem(voi
 		wrong("the cluster should be whole");
 }
 
+/* Expects that the report of alice has both texts, and says nothing about pins or blocks. */
+static void expect_loss_report(const char *cause, const char *copies)
+{
+	struct buf problems = BUF_INIT(0);
+	const char *text;
+
+	wait_for(10 * MINUTE);
+	need(files_check_health(alice, &problems) >= 0);
+	text = (const char *)problems.data;
+	if (!strstr(text, cause) || !strstr(text, copies) || strstr(text, "pins in error") ||
+	    strstr(text, "damaged blocks"))
+		wrong("alice should report \"%s\" and \"%s\", but reports: %s", cause, copies,
+		      text);
+	buf_deinit(&problems);
+}
+
+static void the_report_names_a_missing_file_and_the_machine_that_may_have_it(void)
+{
+	struct cid leaf;
+
+	share_a_folder(3);
+	save_large(alice, "trip/film.mp4");
+	settle();
+	leaf = leaf_of(alice, "trip/film.mp4");
+	unplug(carol);
+	destroy_block(&leaf);
+	scrub(alice);
+	scrub(bob);
+	scrub(carol);
+	expect_loss_report("files/trip/film.mp4 is missing: this peer waits for",
+			   "(carol). The other files of trip are on 2 machines");
+	plug_in(carol);
+	expect_loss_report("files/trip/film.mp4 is missing: no machine has it", "on 3 machines");
+}
+
+static void an_interrupted_upload_is_not_reported_as_a_loss(void)
+{
+	share_a_folder(2);
+	block_kubo(bob);
+	save(bob, "trip/film.mp4");
+	wait_for(STORE_TIME);
+	unplug(bob);
+	expect_loss_report("the latest version of files/trip has not arrived yet",
+			   "(bob). The transfer continues");
+}
+
 const struct scenario report_scenarios[] = {
 	SCENARIO(a_change_is_not_stored_until_a_kubo_confirms_its_copy),
 	SCENARIO(a_copy_does_not_count_while_its_kubo_is_stopped),
@@ -139,5 +187,7 @@ const struct scenario report_scenarios[] = {
 	SCENARIO(an_automatic_collection_that_finds_no_kubo_is_no_lasting_problem),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_kubo),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_pin),
+	SCENARIO(the_report_names_a_missing_file_and_the_machine_that_may_have_it),
+	SCENARIO(an_interrupted_upload_is_not_reported_as_a_loss),
 	{ NULL },
 };
