@@ -498,6 +498,14 @@ static void on_walk_progress(void *arg, const struct kubo_progress_report *repor
 		op_note_fetching(arg);
 }
 
+/* Returns whether Kubo's pin may prevent the collection that a full disk needs, until the attempt
+ * has found all holes. */
+static bool needs_survey(const struct op *op)
+{
+	return op->was_listed && op->holes.may_pass &&
+	       (!cid_defined(&op->holes.frame) || !cid_equal(&op->check.base.cid, &op->cid));
+}
+
 static void start_walk(struct op *op)
 {
 	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid);
@@ -506,10 +514,8 @@ static void start_walk(struct op *op)
 	opt.patience_ms = patience_of(op);
 	opt.progress = on_walk_progress;
 	opt.holes = op->check.known_holes;
-	/* A pin that is there already needs its frame, also on a full disk. */
 	opt.expects_holes =
-	    op->holes.may_pass &&
-	    (op->room.limit != FETCH_REFUSED || (op->was_listed && !cid_defined(&op->holes.frame)));
+	    op->holes.may_pass && (op->room.limit != FETCH_REFUSED || needs_survey(op));
 	op->holes.is_walking = true;
 	check_started(
 	    op, copy_check_walk(op->tracker, &opt, &op->check.base, on_fetched, op, &op->call));
@@ -526,7 +532,8 @@ static void start_pinning(struct op *op)
 		end_attempt(op, STATUS_UNDEFINED, NULL);
 		return;
 	}
-	if (admission == ADMIT_LOCAL && op->is_retry && op->attempts >= LOCAL_ATTEMPTS) {
+	if (admission == ADMIT_LOCAL && op->is_retry && op->attempts >= LOCAL_ATTEMPTS &&
+	    !needs_survey(op)) {
 		fail_with_text(op);
 		return;
 	}

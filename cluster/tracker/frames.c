@@ -34,7 +34,7 @@ static bool is_in_use(struct tracker *tracker, const struct cid *cid)
 	return rescue_has(tracker, cid) || keep_forbids_unpin(tracker, cid, KEEP_EXCEPT_FOR_FRAME);
 }
 
-static bool may_frame(const struct tracker *tracker, const struct store_txn *txn,
+static bool may_frame(struct tracker *tracker, const struct store_txn *txn,
 		      const struct partial_copy *copy)
 {
 	return partial_may_frame(tracker, copy->is_version) && !tracker_unpin_refusal(tracker) &&
@@ -203,14 +203,25 @@ static void on_damage_written(struct store_batch *batch, int status)
 	on_last_batch(batch, status < 0 ? status : -EIO);
 }
 
+static int write_forgotten(struct store_txn *txn, struct store_batch *batch)
+{
+	return holes_del(txn, &tracker_of(batch)->frames.copy.cid);
+}
+
 static void on_built(void *arg, int status, const struct err *e)
 {
+	const bool is_damaged = status == -ENOENT || status == -EBADMSG;
 	struct tracker *tracker = arg;
 
 	tracker->frames.call = NULL;
+	/* No check will ever correct the survey of a copy that nothing keeps. */
+	if (!tracker->frames.is_kept && (is_damaged || status == -EEXIST)) {
+		submit(tracker, write_forgotten, on_last_batch);
+		return;
+	}
 	if (status == -EEXIST)
 		tracker_retry_holes(tracker);
-	if (status == -ENOENT || status == -EBADMSG)
+	if (is_damaged)
 		submit(tracker, write_damage, on_damage_written);
 	else if (!end_if_failed(tracker, status, e))
 		submit(tracker, write_frame, on_next_frame_written);
@@ -287,16 +298,22 @@ static bool is_obsolete(const struct store_txn *txn, const struct cid *cid)
 	return !partial_read(txn, cid, &copy);
 }
 
+/* Release 0.2.0 takes a handover copy with a frame for gone, and deletes its check record. */
 static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 {
 	const struct cid *cid = &tracker_of(batch)->frames.copy.cid;
+	struct check_record record;
+	struct pin_row row;
+	int r;
 
-	return is_obsolete(txn, cid) ? holes_del(txn, cid) : 0;
-}
-
-static int write_forgotten(struct store_txn *txn, struct store_batch *batch)
-{
-	return holes_del(txn, &tracker_of(batch)->frames.copy.cid);
+	if (!is_obsolete(txn, cid))
+		return 0;
+	if (checks_get(txn, cid, &record) == 0 || pinset_find(txn, cid, &row) < 0)
+		return holes_del(txn, cid);
+	r = verified_doubt(txn, cid);
+	if (r == 0)
+		r = tracker_reclaim(txn, row.serial);
+	return r < 0 ? r : pin_state_assume_pinned(txn, row.serial);
 }
 
 /* A reset leaves Kubo's pins, so the row of a copy that nothing keeps lasts as long as its pin. */
@@ -328,6 +345,7 @@ static bool visit(struct tracker *tracker, const struct store_txn *txn)
 	if (!is_free && !copy->is_framed && frames->is_for_collection &&
 	    clock_mono_ms() < frames->deadline_ms)
 		return false;
+	frames->is_kept = keep_stored_reasons(tracker, txn, &copy->cid) & KEEP_AS_COPY;
 	frames->may_change = is_free && may_frame(tracker, txn, copy);
 	frames->is_complete &= frames->may_change ||
 			       (copy->is_framed && holes_are_current(txn, copy)) ||
@@ -335,7 +353,7 @@ static bool visit(struct tracker *tracker, const struct store_txn *txn)
 	if (is_obsolete(txn, &copy->cid)) {
 		begin_work(tracker);
 		submit(tracker, write_obsolete, on_last_batch);
-	} else if (keep_stored_reasons(tracker, txn, &copy->cid) == 0) {
+	} else if (!frames->is_kept) {
 		if (!is_free || !frames->checks_all)
 			return true;
 		begin_work(tracker);

@@ -51,6 +51,7 @@ struct tracker_frames {
 	/* The work on one copy. */
 	bool is_working;
 	struct partial_copy copy;
+	bool is_kept;
 	bool may_change; /* The copy may get a new frame. */
 	struct block_marks marks;
 	struct kubo_frame frame;

@@ -14,6 +14,7 @@
 #define PATH_SHOWN 200 /* bytes of a path in an error text */
 #define REST_SHARE 20  /* A summary that is not quick rests this many times as long as it took. */
 #define QUICK_MS 5
+#define QUEUED_MAX 256 /* The queued pins that are searched for a version. */
 
 _Static_assert(KUBO_WALK_LISTED_MAX == HOLES_MAX, "a row has all bad blocks that a walk lists");
 
@@ -106,22 +107,39 @@ static bool has_hiding_hole(const struct store_txn *txn, const struct cid *cid)
 	return false;
 }
 
-/* Returns whether a successor of the earlier version @pin may turn out to have the same holes.
- * After a move, that is a queued pin with any name. */
-static bool awaits_successor(const struct store_txn *txn, const struct pin *pin)
+static bool has_queued_version(const struct store_txn *txn)
 {
+	struct status_place place = { 0 };
+	struct pin_row row;
+
+	for (int i = 0; i < QUEUED_MAX && status_next(txn, STATUS_PIN_QUEUED, &place) == 0; i++)
+		if (pinset_row(txn, place.serial, &row) == 0 &&
+		    version_info_may_be_in(row.value, row.value_len))
+			return true;
+	return false;
+}
+
+/* Returns whether a successor of the earlier version @pin may turn out to have the same holes.
+ * After a move, that is a queued version with any name. Only the cautious answer is remembered. */
+static bool awaits_successor(struct tracker *tracker, const struct store_txn *txn,
+			     const struct pin *pin)
+{
+	const struct block_key name = block_key_of((const uint8_t *)pin->name.p, pin->name.n);
 	struct history history = { .n = 0 };
-	bool awaits = store_info(txn)->by_status[STATUS_PIN_QUEUED] > 0 ||
+	bool awaits = block_marks_get(&tracker->partials.waiting_names, &name) ||
+		      has_queued_version(txn) ||
 		      history_read_name(txn, pin->name.p, pin->name.n, &history) < 0;
 
 	for (size_t i = 0; !awaits && i < history.n; i++)
 		awaits = history.entries[i].state == HISTORY_PRESENT &&
 			 history.entries[i].copy == HISTORY_NO_COPY;
 	history_deinit(&history);
+	if (awaits)
+		block_marks_add(&tracker->partials.waiting_names, &name, 1);
 	return awaits;
 }
 
-bool partial_hides_blocks(const struct tracker *tracker, const struct store_txn *txn,
+bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 			  const struct partial_copy *copy)
 {
 	unsigned reasons;
@@ -135,7 +153,7 @@ bool partial_hides_blocks(const struct tracker *tracker, const struct store_txn 
 		return !copy->is_framed && (reasons & (KEEP_LAST_VERSION | KEEP_UNREADABLE));
 	pin_init(&pin);
 	hides = pinset_read(txn, &copy->cid, &pin, NULL) < 0 || !version_pin_is_earlier(&pin) ||
-		(!copy->is_framed && awaits_successor(txn, &pin));
+		(!copy->is_framed && awaits_successor(tracker, txn, &pin));
 	pin_deinit(&pin);
 	return hides;
 }
@@ -157,6 +175,7 @@ void partial_deinit(struct tracker *tracker)
 {
 	block_marks_deinit(&tracker->partials.accepted);
 	block_marks_deinit(&tracker->partials.lost);
+	block_marks_deinit(&tracker->partials.waiting_names);
 	block_marks_deinit(&tracker->partials.damaged);
 }
 
@@ -271,11 +290,10 @@ bool partial_can_pin_root(const struct cid *cid, const struct kubo_walk_result *
 	       !(kubo_pin_root_fetches(cid) || partial_lacks_root(cid, result));
 }
 
-/* Also adds the stored holes to the empty @ret_stored. */
 static unsigned compare_holes(const struct store_txn *txn, const struct cid *cid,
-			      const struct kubo_walk_result *result, struct block_marks *ret_stored)
+			      const struct kubo_walk_result *result)
 {
-	struct block_marks found = { .n = 0 };
+	struct block_marks found = { .n = 0 }, stored = { .n = 0 };
 	struct partial_copy copy;
 	struct known_hole known;
 	struct hole_list holes;
@@ -286,32 +304,31 @@ static unsigned compare_holes(const struct store_txn *txn, const struct cid *cid
 	holes_get_copy(txn, cid, &copy);
 	holes_list(txn, cid, &holes);
 	while (r == 0 && next_hole(txn, &holes, &known))
-		r = block_marks_insert(ret_stored, &known.cid);
+		r = block_marks_insert(&stored, &known.cid);
 	if (r == 0)
-		r = block_marks_copy(&found, ret_stored);
+		r = block_marks_copy(&found, &stored);
 	if (r < 0 || found.n > n_found)
 		change |= HOLES_FILLED;
-	if (r < 0 || found.n > ret_stored->n)
+	if (r < 0 || found.n > stored.n)
 		change |= HOLES_ADDED;
 	/* Lists that are cut depend on the order of the walks, so only the numbers can tell. */
 	if (copy.n_holes > HOLES_MAX)
 		change = copy.n_holes == result->n_bad ? 0 : HOLES_FILLED | HOLES_ADDED;
 	block_marks_deinit(&found);
+	block_marks_deinit(&stored);
 	return change;
 }
 
 unsigned partial_compare(const struct tracker *tracker, const struct cid *cid,
 			 const struct kubo_walk_result *result)
 {
-	struct block_marks stored = { .n = 0 };
 	struct store_txn *txn;
 	unsigned change;
 
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return HOLES_FILLED | HOLES_ADDED;
-	change = compare_holes(txn, cid, result, &stored);
+	change = compare_holes(txn, cid, result);
 	store_read_end(txn);
-	block_marks_deinit(&stored);
 	return change;
 }
 
@@ -371,17 +388,40 @@ static int put_row(struct store_txn *txn, const struct partial_copy *copy,
 	return r;
 }
 
-/* Records that this peer has had the bad blocks of @result, except for those in @stored. */
+/* Returns whether a stored hole of @cid that may have links is not among the bad blocks of @result.
+ */
+static bool may_have_revealed(const struct store_txn *txn, const struct cid *cid,
+			      const struct kubo_walk_result *result)
+{
+	struct block_marks found = { .n = 0 };
+	bool has_revealed = partial_add_holes(result, &found) < 0;
+	struct known_hole known;
+	struct hole_list holes;
+
+	holes_list(txn, cid, &holes);
+	while (!has_revealed && next_hole(txn, &holes, &known))
+		has_revealed = !known.hole.is_leaf && !block_marks_have(&found, &known.cid);
+	block_marks_deinit(&found);
+	return has_revealed;
+}
+
+/* Records which bad blocks of @result this peer has had: those above a hole in the @marks of the
+ * last survey, and with @had_unmarked, those without a mark. */
 static int note_present(struct store_txn *txn, const struct kubo_walk_result *result,
-			const struct block_marks *stored)
+			const struct block_marks *marks, bool had_unmarked)
 {
 	struct hole_facts facts;
+	struct block_key key;
 	struct cid block;
+	uint8_t flags;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < result->n_listed; i++) {
 		bad_cid(&result->listed[i], &block);
-		if (block_marks_have(stored, &block) || holes_find(txn, &block, &facts) < 0)
+		key = block_key_of(block.bytes, block.len);
+		flags = block_marks_get(marks, &key);
+		if ((flags == 0 ? !had_unmarked : walk_marks_are_bad(flags)) ||
+		    holes_find(txn, &block, &facts) < 0)
 			continue;
 		facts.was_present = true;
 		r = holes_set_facts(txn, &block, &facts);
@@ -406,17 +446,20 @@ int partial_save(struct store_txn *txn, const struct partial_findings *findings,
 		 unsigned *ret_change)
 {
 	const struct kubo_walk_result *result = findings->result;
-	struct block_marks stored = { .n = 0 };
+	struct block_marks marks = { .n = 0 };
 	struct partial_copy copy;
 	const bool is_new = holes_get_copy(txn, findings->cid, &copy) < 0;
 	const bool was_surveyed = copy.is_surveyed;
+	bool had_unmarked;
 	unsigned change;
 	int r;
 
 	*ret_change = 0;
 	if (was_surveyed && !findings->is_surveyed)
 		return 0;
-	change = compare_holes(txn, findings->cid, result, &stored);
+	change = compare_holes(txn, findings->cid, result);
+	had_unmarked = tracker_read_marks(txn, findings->cid, &marks, NULL) == 0 &&
+		       !may_have_revealed(txn, findings->cid, result);
 	cid_copy(&copy.cid, findings->cid);
 	copy.n_holes = result->n_bad;
 	copy.checked = findings->checked;
@@ -427,11 +470,9 @@ int partial_save(struct store_txn *txn, const struct partial_findings *findings,
 	copy.has_root_pin = findings->has_root_pin;
 	copy.is_framed &= change == 0 && !findings->has_root_pin;
 	r = put_row(txn, &copy, result);
-	/* Unless a filled hole has revealed it, a further hole was there at the last survey. */
-	if (r == 0 &&
-	    (copy.was_whole || (was_surveyed && (change == HOLES_ADDED || !copy.has_root))))
-		r = note_present(txn, result, &stored);
-	block_marks_deinit(&stored);
+	if (r == 0)
+		r = note_present(txn, result, &marks, had_unmarked || copy.was_whole);
+	block_marks_deinit(&marks);
 	*ret_change = was_surveyed && findings->is_surveyed ? change : HOLES_ADDED;
 	return r < 0 ? r : put_record(txn, findings);
 }
@@ -492,8 +533,6 @@ void partial_note_saved(struct tracker *tracker, unsigned change)
 	if (tracker->closing)
 		return;
 	tracker->partials.is_outdated = tracker->partials.frames_are_due = true;
-	if (change & HOLES_FILLED) /* Other versions probably have the same hole. */
-		tracker_retry_holes(tracker);
 	if (change != 0 && events->holes_changed)
 		events->holes_changed(events->arg);
 	runtime_schedule(tracker);

@@ -23,6 +23,7 @@ struct tracker_partials {
 	size_t n_copies;
 	struct block_marks accepted, lost; /* holes of the kept copies */
 	struct block_marks damaged;        /* those whose absence is damage of this Kubo */
+	struct block_marks waiting_names;  /* Their earlier versions still hide blocks. */
 	atomic_bool hide_blocks;
 	bool is_outdated;
 	int64_t next_summary_ms;
@@ -45,6 +46,10 @@ void partial_tick(struct tracker *tracker);
 /* Makes the higher parts look at all frames, and at the damaged versions of the history. */
 void partial_request_review(struct tracker *tracker);
 
+/* Returns whether the pins of @copy have to stay for hidden blocks. */
+bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
+			  const struct partial_copy *copy);
+
 /* ---- one copy; any thread ---- */
 
 /* Reads the row of @cid like holes_get_copy, but only while the copy is in doubt. An earlier
@@ -56,10 +61,6 @@ const struct cid *partial_pin(const struct partial_copy *copy);
 
 /* Returns whether this peer has had each hole of the copy of @cid. */
 bool partial_is_only_damaged(const struct store_txn *txn, const struct cid *cid);
-
-/* Returns whether the pins of @copy have to stay for hidden blocks. */
-bool partial_hides_blocks(const struct tracker *tracker, const struct store_txn *txn,
-			  const struct partial_copy *copy);
 
 /* ---- the result of a walk ---- */
 

@@ -78,7 +78,8 @@ static void finish_without_call(struct tracker *tracker, const struct pin_row *r
 }
 
 /* Only a retry of a copy whose survey is up to date waits for accepted holes. For an earlier
- * version, that retry must have been requested, since a folder has hundreds of them. */
+ * version, that retry must have been requested, and skips the lost ones, since a folder has
+ * hundreds of them. */
 static void describe_holes(struct op *op, const struct store_txn *txn,
 			   const struct status_row *status, const struct check_record *record)
 {
@@ -103,6 +104,8 @@ static void describe_holes(struct op *op, const struct store_txn *txn,
 	if (is_version && (!verified_has_survey(tracker, txn, &copy) || status->attempts == 0 ||
 			   (is_automatic && !op->is_present)))
 		op->check.known_holes = &tracker->partials.accepted;
+	else if (is_version && !op->is_present)
+		op->check.known_holes = &tracker->partials.lost;
 }
 
 /* Creates the operation on the pin in @row, which must be decoded in tracker->pin. Returns NULL if

@@ -70,8 +70,10 @@ static int confirm_survey(struct store_txn *txn, struct outcome *outcome)
 {
 	struct partial_copy copy;
 
-	if (outcome->holes_change == HOLES_ADDED)
-		return verified_distrust_survey(txn, outcome->tracker, &outcome->cid);
+	outcome->spreads = outcome->holes_change & HOLES_ADDED;
+	if (outcome->spreads)
+		return verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
+					      &outcome->changed);
 	if (outcome->holes_change != 0 || !partial_read(txn, &outcome->cid, &copy))
 		return 0;
 	copy.checked = outcome->checked;
@@ -296,7 +298,10 @@ static int describe_record(struct tracker *tracker, const struct store_txn *txn,
 static void prepare_survey(struct tracker *tracker, const struct store_txn *txn,
 			   struct recheck *recheck)
 {
+	struct partial_copy copy;
+
 	recheck->check.is_scrub = false;
+	recheck->check.is_framed = partial_read(txn, &recheck->cid, &copy) && !copy.has_root_pin;
 	recheck->check.known_holes = &tracker->partials.accepted;
 	recheck->check.expects_holes = !partial_is_only_damaged(txn, &recheck->cid);
 }
@@ -307,7 +312,6 @@ void recheck_prepare_history(struct tracker *tracker, const struct store_txn *tx
 			     int64_t since_ns)
 {
 	struct pin *pin = &tracker->pin;
-	struct partial_copy copy;
 
 	if (describe_record(tracker, txn, before, place) < 0) {
 		pin_reset(pin);
@@ -316,11 +320,8 @@ void recheck_prepare_history(struct tracker *tracker, const struct store_txn *tx
 	}
 	recheck_prepare(tracker, txn, recheck, pin, since_ns);
 	recheck->is_version = true;
-	if (!recheck->record.is_doubted || recheck->record.is_gone)
-		return;
-	prepare_survey(tracker, txn, recheck);
-	recheck->check.is_framed =
-	    partial_read(txn, cid, &copy) && partial_pin(&copy) == &copy.frame;
+	if (recheck->record.is_doubted && !recheck->record.is_gone)
+		prepare_survey(tracker, txn, recheck);
 }
 
 bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)
@@ -436,6 +437,8 @@ static int start_request(struct tracker *tracker)
 	if (r < 0)
 		return r;
 	r = judge_copy(tracker, txn, &request->cid, request->since_ns);
+	if (r == 0 && frames_has(&tracker->frames, &request->cid))
+		r = -EAGAIN;
 	if (r == 0)
 		recheck_prepare(tracker, txn, &tracker->rechecks.requested, &tracker->pin,
 				request->since_ns);

@@ -126,15 +126,24 @@ static int save_was_pinned(struct store_txn *txn, const struct cid *cid)
 	return pin_state_move(txn, row.serial, from, &status);
 }
 
+/* A base has not lost its pin if a frame has replaced that meanwhile. */
+static int save_lost_base(struct store_txn *txn, const struct walk_base *base)
+{
+	struct partial_copy copy;
+
+	if (!partial_read(txn, &base->cid, &copy))
+		return base->is_partial ? 0 : verified_doubt(txn, &base->cid);
+	return cid_equal(partial_pin(&copy), &base->pin) ? partial_save_unprotected(txn, &base->cid)
+							 : 0;
+}
+
 /* Updates the record of the copy (verified.h). A check that was overtaken by new damage proves
  * nothing, so its pin is queued again. */
 static int save_record(struct store_txn *txn, struct op *op)
 {
 	struct check_record record;
-	int r = op->has_lost_base ? verified_doubt(txn, &op->check.base.cid) : 0;
+	const int r = op->has_lost_base ? save_lost_base(txn, &op->check.base) : 0;
 
-	if (r == 0 && op->has_lost_base)
-		r = partial_save_unprotected(txn, &op->check.base.cid);
 	if (r < 0 || op->result == STATUS_REMOTE || op->result == STATUS_SHARDED)
 		return r;
 	checks_get(txn, &op->cid, &record);

@@ -145,6 +145,23 @@ static void collections_wait_for_a_lost_subfolder_until_room_runs_out(void)
 	expect_block(&trip.plan, true);
 }
 
+static void a_subfolder_that_is_lost_above_a_hole_hides_its_other_files_too(void)
+{
+	const struct trip trip = store_a_trip();
+	struct cid subfolder;
+
+	move_file(alice, "trip/film.mp4", "trip/sub/film.mp4");
+	settle();
+	lose(&trip.film_leaf);
+	save(alice, "trip/sub/hotel.txt");
+	let_a_week_pass();
+	let_a_week_pass();
+	subfolder = block_of(alice, "trip/sub");
+	lose(&subfolder);
+	approach_the_limit();
+	expect_block(&trip.in_subfolder, true);
+}
+
 static void the_files_of_a_subfolder_that_returns_are_protected_beside_another_hole(void)
 {
 	const struct trip trip = store_a_trip();
@@ -241,6 +258,7 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_is_removed),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_room_runs_out),
+	SCENARIO(a_subfolder_that_is_lost_above_a_hole_hides_its_other_files_too),
 	SCENARIO(the_files_of_a_subfolder_that_returns_are_protected_beside_another_hole),
 	SCENARIO(a_version_that_only_a_record_keeps_gets_a_frame_that_ends_with_it),
 	SCENARIO(a_version_that_only_a_record_keeps_is_healed_too),
