@@ -302,6 +302,11 @@ int holes_next_copy(const struct store_txn *txn, const struct cid *after, struct
 	return r;
 }
 
+uint64_t holes_revision(const struct store_txn *txn)
+{
+	return mdb_txn_id(txn->txn);
+}
+
 bool holes_is_usable(const struct store_txn *txn, const struct cid *cid)
 {
 	struct partial_copy copy;

@@ -109,6 +109,9 @@ int holes_get_copy(const struct store_txn *txn, const struct cid *cid, struct pa
  * reads the first one. The order is arbitrary. Returns 0, -ENOENT at the end, or another -errno. */
 int holes_next_copy(const struct store_txn *txn, const struct cid *after, struct partial_copy *ret);
 
+/* Returns a number that changes with each commit, and so with each change of any hole. */
+uint64_t holes_revision(const struct store_txn *txn);
+
 /* Returns whether the copy of @cid is partial and usable. */
 bool holes_is_usable(const struct store_txn *txn, const struct cid *cid);
 

@@ -225,6 +225,7 @@ void partial_summarize(struct tracker *tracker)
 	partials->damaged = (struct block_marks){ .n = 0 };
 	partial_deinit(tracker);
 	partials->n_copies = 0;
+	partials->revision = holes_revision(txn);
 	for (copy.cid.len = 0; holes_next_copy(txn, &copy.cid, &copy) == 0; partials->n_copies++) {
 		partials->frames_are_due |= !copy.is_framed;
 		if (!is_kept(tracker, txn, &copy.cid))
@@ -242,7 +243,13 @@ void partial_summarize(struct tracker *tracker)
 
 void partial_tick(struct tracker *tracker)
 {
-	tracker->partials.is_outdated |= tracker->partials.n_copies > 0;
+	struct tracker_partials *partials = &tracker->partials;
+	struct store_txn *txn;
+
+	if (partials->n_copies > 0 && store_read(tracker->opt.store, &txn) == 0) {
+		partials->is_outdated |= holes_revision(txn) != partials->revision;
+		store_read_end(txn);
+	}
 	partial_summarize(tracker);
 }
 

@@ -25,6 +25,7 @@ struct tracker_partials {
 	struct block_marks damaged;        /* those whose absence is damage of this Kubo */
 	struct block_marks waiting_names;  /* Their earlier versions still hide blocks. */
 	atomic_bool hide_blocks;
+	uint64_t revision; /* see holes_revision */
 	bool is_outdated;
 	int64_t next_summary_ms;
 
