@@ -156,6 +156,13 @@ static void count_names(void *arg, const struct store_txn *txn, uint64_t *ret_un
 	*ret_unshared = unshared_count(txn);
 }
 
+static bool is_resending(void *arg)
+{
+	const struct folders *folders = arg;
+
+	return folders->content && content_is_resending(folders->content);
+}
+
 static void set_hooks(struct folders *folders)
 {
 	const struct cluster_hooks hooks = { .tick = on_tick,
@@ -167,6 +174,7 @@ static void set_hooks(struct folders *folders)
 					     .add_to_ping = add_to_ping,
 					     .ping = on_ping,
 					     .counts = count_names,
+					     .is_resending = is_resending,
 					     .silence_days = folders->versions_days,
 					     .retain_start = versions_retain_start,
 					     .retain_pin = versions_retain_pin,

@@ -37,7 +37,7 @@ void links_note_id(struct cluster *cluster, const struct rpc_id *id);
 /* Returns whether this peer's Kubo is connected to the Kubo of @peer. */
 bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid *peer);
 
-/* Records that @peer says that it has a block for which a fetch is waiting (links_stall.h). */
+/* Records that @peer says that it has a block for which this peer waits (links_stall.h). */
 void links_note_offer(struct cluster *cluster, const struct peerid *peer);
 
 /* Records that this peer's Kubo has become available or unavailable, and checks its connections

@@ -80,6 +80,8 @@ static void take_answer(const struct poll *poll, const struct survey_peer *membe
 	} else if (rpc_holes_reply_decode(member->answer.data, member->answer.len, &reply) == 0 &&
 		   reply.n_supplies == poll->n_blocks) {
 		memcpy(supplier->supplies, reply.supplies, poll->n_blocks);
+		if (memchr(reply.supplies, SUPPLY_PRESENT, poll->n_blocks))
+			links_note_offer(poll->cluster, &supplier->peer);
 	}
 }
 
@@ -194,9 +196,6 @@ static void on_question_answered(void *arg, const struct supplier *suppliers, si
 	for (size_t block = 0; block < question->n; block++)
 		question->is_unavailable[block] =
 		    is_unavailable(asked->cluster, suppliers, n, block);
-	for (size_t i = 1; i < n; i++)
-		if (memchr(suppliers[i].supplies, SUPPLY_PRESENT, question->n))
-			links_note_offer(asked->cluster, &suppliers[i].peer);
 	free(asked);
 	question->done(question);
 }
