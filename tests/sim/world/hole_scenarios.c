@@ -1,7 +1,15 @@
 /* Scenarios in which the members find out that none of them has a block. */
+#include <string.h>
+
+#include "cluster/pins/verdicts.h"
+#include "cluster/tracker/tracker.h"
+#include "daemon/daemon_internal.h"
+#include "store/holes.h"
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/replace.h"
 
 static void files_are_still_copied_after_a_machine_has_died_during_a_transfer(void)
 {
@@ -45,9 +53,266 @@ static void a_lost_block_costs_only_its_file(void)
 	expect_own_copy(alice);
 }
 
+/* ---- verdicts ---- */
+
+#define FILM "trip/film.mp4"
+
+enum verdict {
+	NO_HOLE,
+	AWAITED,
+	ACCEPTED,
+	LOST
+};
+
+static int read_verdict(struct daemon *daemon, void *block)
+{
+	struct hole_facts facts;
+	struct store_txn *txn;
+	int r;
+
+	need(store_read(daemon->store, &txn) == 0);
+	r = holes_find(txn, block, &facts);
+	store_read_end(txn);
+	if (r < 0)
+		return NO_HOLE;
+	if (facts.is_lost)
+		return LOST;
+	return facts.is_accepted ? ACCEPTED : AWAITED;
+}
+
+static void expect_verdict(int64_t bound, struct machine *machine, struct cid block,
+			   enum verdict expected)
+{
+	static const char *const names[] = { "no hole", "awaited", "accepted", "lost" };
+	int found;
+
+	for (; (found = peer_call(machine, read_verdict, &block)) != (int)expected;
+	     bound -= 5 * SECOND) {
+		need(found >= 0);
+		if (bound <= 0)
+			wrong("the block is %s on %s, but should be %s", names[found],
+			      machine->name, names[expected]);
+		wait_for(5 * SECOND);
+	}
+}
+
+struct summary_query {
+	struct cid root;
+	struct verdict_summary summary;
+};
+
+static int read_summary(struct daemon *daemon, void *arg)
+{
+	struct summary_query *query = arg;
+
+	return verdicts_describe(daemon->cluster, &query->root, &query->summary);
+}
+
+/* Returns the block that bob has not sent. */
+static struct cid lose_bob_during_an_upload(unsigned n_machines)
+{
+	struct cid leaf;
+
+	share_a_folder(n_machines);
+	upload_half(bob, FILM);
+	leaf = leaf_of(bob, FILM);
+	destroy_machine(bob);
+	expect_verdict(3 * MINUTE, alice, leaf, AWAITED);
+	return leaf;
+}
+
+/* Returns a block of the shared folder that all members have lost. */
+static struct cid lose_a_leaf(void)
+{
+	struct cid leaf;
+
+	save_large(alice, FILM);
+	settle();
+	leaf = leaf_of(alice, FILM);
+	destroy_block(&leaf);
+	notice_damage();
+	expect_verdict(3 * MINUTE, alice, leaf, LOST);
+	return leaf;
+}
+
+static void expect_sync(int64_t bound, struct machine *machine)
+{
+	if (!sync_folder(machine, "trip", bound))
+		wrong("sync does not succeed on %s", machine->name);
+}
+
+static void a_hole_of_a_lone_peer_is_lost_at_once_and_delays_no_sync(void)
+{
+	share_a_folder(1);
+	lose_a_leaf();
+	save(alice, "trip/hotel.txt");
+	expect_sync(2 * SECOND, alice);
+}
+
+static void a_hole_waits_for_a_silent_member_for_a_week_of_running_time(void)
+{
+	const struct cid leaf = lose_bob_during_an_upload(2);
+
+	wait_for(5 * MINUTE);
+	sleep_for(4 * DAY);
+	stop(alice);
+	sleep_for(40 * DAY);
+	start(alice);
+	sleep_for(2 * DAY);
+	expect_verdict(0, alice, leaf, AWAITED);
+	sleep_for(DAY);
+	expect_verdict(0, alice, leaf, LOST);
+}
+
+static void removing_a_member_ends_the_wait_and_its_return_heals_the_hole(void)
+{
+	const struct cid leaf = lose_bob_during_an_upload(3);
+
+	wait_for(20 * MINUTE);
+	remove_peer(alice, bob);
+	expect_verdict(15 * SECOND, alice, leaf, LOST);
+	expect_verdict(30 * SECOND, carol, leaf, LOST);
+	revive_machine(bob);
+	block_kubo(bob);
+	expect_verdict(MINUTE, alice, leaf, ACCEPTED);
+	plug_in(bob);
+	expect_verdict(2 * MINUTE, alice, leaf, NO_HOLE);
+}
+
+static void the_members_need_not_deny_a_block_at_the_same_time(void)
+{
+	const struct cid leaf = lose_bob_during_an_upload(3);
+
+	wait_for(MINUTE);
+	stop(carol);
+	remove_peer(alice, bob);
+	expect_verdict(15 * SECOND, alice, leaf, LOST);
+}
+
+static void a_member_without_its_kubo_denies_nothing(void)
+{
+	const struct cid leaf = lose_bob_during_an_upload(3);
+
+	stop(alice);
+	stop_kubo(carol);
+	start(alice);
+	wait_for(MINUTE);
+	remove_peer(alice, bob);
+	wait_for(10 * MINUTE);
+	expect_verdict(0, alice, leaf, AWAITED);
+	start(carol);
+	expect_verdict(MINUTE, alice, leaf, LOST);
+}
+
+static void an_edit_on_top_of_half_an_upload_is_safe_and_is_copied(void)
+{
+	struct summary_query query;
+	struct cid leaf;
+
+	share_a_folder(3);
+	upload_half(bob, FILM);
+	leaf = leaf_of(bob, FILM);
+	save(alice, "trip/hotel.txt");
+	destroy_machine(bob);
+	expect_sync(30 * SECOND, alice);
+	expect_verdict(30 * SECOND, carol, leaf, ACCEPTED);
+	wait_for(30 * SECOND);
+	query.root = block_of(alice, "trip");
+	peer_call(alice, read_summary, &query);
+	if (query.summary.n_awaited != 1 ||
+	    strcmp(peerid_text(&query.summary.awaited[0]).s, peer_id_of(bob)) != 0 ||
+	    query.summary.n_usable != 1 || query.summary.n_whole != 0)
+		wrong("alice does not say that she waits for bob, and that carol has the other "
+		      "files");
+}
+
+static void a_block_that_returns_to_one_holder_heals_the_others_at_once(void)
+{
+	struct cid leaf;
+
+	share_a_folder(2);
+	leaf = lose_a_leaf();
+	wait_for(40 * MINUTE);
+	return_block(alice, &leaf);
+	scrub(alice);
+	expect_verdict(15 * MINUTE, alice, leaf, NO_HOLE);
+	expect_verdict(15 * SECOND, bob, leaf, NO_HOLE);
+}
+
+/* ---- letting go ---- */
+
+static void sync_waits_until_the_holder_has_each_hole_that_the_author_has(void)
+{
+	struct cid leaf;
+
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	leaf = lose_a_leaf();
+	save(bob, "trip/hotel.txt");
+	expect_sync(3 * SECOND, bob);
+
+	block_kubo(bob);
+	return_block(bob, &leaf);
+	save(bob, "trip/tickets.txt");
+	wait_for(STORE_TIME);
+	send_all_but(bob, "trip", &leaf);
+	allow_failed_steps();
+	if (sync_folder(bob, "trip", MINUTE))
+		wrong("sync succeeds, although only bob has a block");
+	plug_in(bob);
+	expect_verdict(2 * MINUTE, alice, leaf, NO_HOLE);
+	wait_for(MINUTE);
+	expect_sync(MINUTE, bob);
+}
+
+static int has_handover_copy(struct daemon *daemon, void *arg)
+{
+	struct store_txn *txn;
+	uint64_t serial;
+	int r;
+
+	need(store_read(daemon->store, &txn) == 0);
+	r = tracker_next_handover(txn, 0, &serial);
+	store_read_end(txn);
+	return r == 0;
+}
+
+static void expect_handover_after(int64_t duration, struct machine *machine, bool has_ended)
+{
+	wait_for(duration);
+	if (peer_call(machine, has_handover_copy, NULL) == has_ended)
+		wrong("%s %s", machine->name,
+		      has_ended ? "has not handed over" : "has handed over too early");
+}
+
+static void a_removed_machine_hands_over_a_copy_with_a_hole(void)
+{
+	struct cid hotel;
+
+	share_a_folder(2);
+	lose_a_leaf();
+	save(alice, "trip/hotel.txt");
+	wait_for(5 * MINUTE);
+	block_kubo(bob);
+	hotel = spoil(alice, "trip/hotel.txt", BLOCK_MISSING);
+	remove_peer(bob, bob);
+	expect_handover_after(10 * MINUTE, bob, false);
+	plug_in(bob);
+	expect_healed(3 * MINUTE, alice, &hotel);
+	expect_handover_after(3 * MINUTE, bob, true);
+}
+
 const struct scenario hole_scenarios[] = {
-	KNOWN_FAULT(files_are_still_copied_after_a_machine_has_died_during_a_transfer,
-		    "carol does not see write 4"),
-	KNOWN_FAULT(a_lost_block_costs_only_its_file, "has no copy of trip"),
+	SCENARIO(files_are_still_copied_after_a_machine_has_died_during_a_transfer),
+	SCENARIO(a_lost_block_costs_only_its_file),
+	SCENARIO(a_hole_of_a_lone_peer_is_lost_at_once_and_delays_no_sync),
+	SCENARIO(a_hole_waits_for_a_silent_member_for_a_week_of_running_time),
+	SCENARIO(removing_a_member_ends_the_wait_and_its_return_heals_the_hole),
+	SCENARIO(the_members_need_not_deny_a_block_at_the_same_time),
+	SCENARIO(a_member_without_its_kubo_denies_nothing),
+	SCENARIO(an_edit_on_top_of_half_an_upload_is_safe_and_is_copied),
+	SCENARIO(a_block_that_returns_to_one_holder_heals_the_others_at_once),
+	SCENARIO(sync_waits_until_the_holder_has_each_hole_that_the_author_has),
+	SCENARIO(a_removed_machine_hands_over_a_copy_with_a_hole),
 	{ NULL },
 };

@@ -1,5 +1,6 @@
 /* A peer moves pins away by itself: all if it was written to peers/remove, otherwise those that it
  * cannot pin. */
+#include "store/holes.h"
 #include "tests/lib/unit.h"
 
 #include <string.h>
@@ -132,6 +133,27 @@ TEST_WITH(a_pin_moves_if_only_this_peer_cannot_pin_it, setup, teardown)
 	fail_to_pin(f, 1, CONFIRM_ATTEMPTS);
 	assert_on(f, 1, "23");
 	assert_on(f, 2, "21");
+}
+
+TEST_WITH(a_usable_copy_keeps_its_place, setup, teardown)
+{
+	struct partial_copy copy = { .has_root = true, .is_surveyed = true, .is_usable = true };
+	struct fix *f = *state;
+	struct store_txn *txn;
+
+	f->config.replication_factor_min = 1;
+	f->config.pin_recover_interval_ms = HOUR_MS;
+	open_cluster(f);
+	see_peers(f, 2);
+	assert_int_equal(0, pin(f, 1));
+	store_fix_cid(1, &copy.cid);
+	txn = store_fix_write(&f->store);
+	assert_int_equal(0, holes_update(txn, &copy));
+	assert_int_equal(0, store_commit(txn));
+	see_peers(f, 3);
+	is_elsewhere = true;
+	fail_to_pin(f, 1, CONFIRM_ATTEMPTS);
+	assert_on(f, 1, "21");
 }
 
 static struct cluster_request *removal_of(unsigned i)

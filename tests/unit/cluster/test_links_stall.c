@@ -144,6 +144,18 @@ TEST_WITH(a_silent_member_that_has_a_waiting_pin_gets_a_new_connection, fix_setu
 	assert_int_equal(dials + 1, kubo_fake_calls(f->kubo, KUBO_FAKE_CONNECT));
 }
 
+TEST_WITH(a_silent_member_that_has_offered_a_block_gets_a_new_connection, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	meet(f, &f->friend, true);
+	fetch(f, 1);
+	pass(f, 5, 0, NO_PIN);
+	links_note_offer(f->cluster, &f->friend);
+	pass(f, 60, 0, NO_PIN);
+	assert_int_equal(1, disconnections(f));
+}
+
 TEST_WITH(a_pin_that_a_save_awaits_counts_until_content_arrives_or_for_two_minutes, fix_setup,
 	  fix_teardown)
 {
