@@ -556,25 +556,6 @@ enum name_use name_use(struct content *content, const char *name, const struct c
 	return ret;
 }
 
-bool name_find_base(struct content *content, const struct cid *cid, struct cid *ret)
-{
-	struct store_txn *txn;
-	struct pin pin;
-
-	cid_copy(ret, cid);
-	if (name_is_usable_here(content, cid))
-		return true;
-	if (store_read(content->store, &txn) < 0)
-		return false;
-	pin_init(&pin);
-	ret->len = 0;
-	if (pinset_read(txn, cid, &pin, NULL) == 0)
-		cid_copy(ret, &pin.pin_update);
-	pin_deinit(&pin);
-	store_read_end(txn);
-	return cid_defined(ret) && name_is_usable_here(content, ret);
-}
-
 void name_report_damage(struct content *content, const char *versions, const char *name,
 			const struct cid *block)
 {

@@ -99,10 +99,6 @@ bool name_is_pinned_here(struct content *content, const struct cid *cid);
 /* Returns whether the pin @cid has a whole or usable copy here (store/holes.h). */
 bool name_is_usable_here(struct content *content, const struct cid *cid);
 
-/* Finds a tree that is whole or usable here, and that shares most blocks with the pin @cid: that
- * pin itself, or the one that it updates. Returns false if there is none. */
-bool name_find_base(struct content *content, const struct cid *cid, struct cid *ret);
-
 /* Reports that @block is damaged, or that no node has sent it. @versions and @name select its pin,
  * as for name_find. */
 void name_report_damage(struct content *content, const char *versions, const char *name,

@@ -128,6 +128,7 @@ static void on_holes_changed(void *arg)
 {
 	struct folders *folders = arg;
 
+	mergers_note_holes(folders);
 	if (folders->content)
 		content_note_holes(folders->content);
 }

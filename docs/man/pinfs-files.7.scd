@@ -320,6 +320,21 @@ tags, or that has had only *git add*, never takes the name from one with other
 changes. A fetch that rewrites _packed-refs_ or fetches into submodules counts
 as any other change.
 
+## Merging and lost content
+
+Missing files do not keep the versions of a folder apart. But if two peers have
+changed the same file or subfolder, and one side of it is missing, the merge
+waits until that content arrives or is lost. The readable side then keeps the
+name, and the lost one becomes a conflict copy.
+
+If a file or subfolder is lost, and a holder can read it in an earlier version,
+that state is added as a conflict copy, once. The lost entry keeps its name, and
+is readable again if its content returns.
+
+If the first block of a version is lost, a holder stores its last readable
+version again when that has expired. The lost version stays as _NAME~abcd1234_.
+All of this needs *fuse.merge*.
+
 ## When changes of other peers appear
 
 While a peer has unstored changes in a folder, the version of another peer can
@@ -376,8 +391,9 @@ are:
 - *fuse.merge* is off, or *ipfs-cluster-service* or an earlier release has made
   one of the versions.
 - The versions began as different folders, and one of them without stamps.
-- No holder of one of the versions can merge, or the content of one is missing.
-  This is reported after 5 minutes.
+- No holder of one of the versions can merge, or the merge needs content that a
+  machine may still bring. This is reported after 5 minutes.
+- The first block of one is lost. It is merged if its content returns.
 - The versions together list over 500 writers, or link to the same subfolders so
   often that over 262144 entries would be compared again. This is reported at
   once, and the merge is retried only after a change or a restart.

@@ -331,23 +331,23 @@ void losses_search(struct losses *losses, struct folders *folders,
 		plan_deinit(&plan);
 	}
 	forget_ended(losses);
+	losses->search_ms = clock_mono_ms() + SEARCH_MS;
 	losses->search_ms +=
 	    reading_ms < PAUSE_MAX_MS / REST_SHARE ? REST_SHARE * reading_ms : PAUSE_MAX_MS;
 }
 
-bool losses_are_due(struct losses *losses, struct folders *folders)
+bool losses_may_exist(struct folders *folders)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	struct store_txn *txn;
+	int r = store_read(folders->cluster->opt.store, &txn);
 
-	if (clock_mono_ms() < losses->search_ms ||
-	    store_read(folders->cluster->opt.store, &txn) < 0)
-		return false;
-	losses->search_ms = clock_mono_ms() + SEARCH_MS;
-	while (holes_next_copy(txn, &copy.cid, &copy) == 0 && !copy.is_version)
-		;
+	if (r < 0)
+		return true;
+	while (r == 0 && !copy.is_version)
+		r = holes_next_copy(txn, &copy.cid, &copy);
 	store_read_end(txn);
-	return copy.is_version;
+	return r != -ENOENT;
 }
 
 void losses_deinit(struct losses *losses)

@@ -23,9 +23,8 @@ struct losses {
 /* Makes and pins the edit for @salvage. Returns 0, also if there is nothing to add, or -errno. */
 typedef int (*losses_salvage_fn)(struct folders *folders, const struct salvage *salvage);
 
-/* Returns whether losses_search is due. It never is on a peer without a partial copy of a version.
- */
-bool losses_are_due(struct losses *losses, struct folders *folders);
+/* Returns false if no version has a partial copy on this peer. */
+bool losses_may_exist(struct folders *folders);
 
 /* Calls @salvage for each loss for which it is this peer's turn among the @members. It blocks. */
 void losses_search(struct losses *losses, struct folders *folders,

@@ -18,6 +18,7 @@
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "types/name.h"
+#include "util/clock.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -39,6 +40,7 @@ struct merger {
 
 struct mergers {
 	struct merger v[MERGERS_MAX];
+	bool is_without_holes; /* No version has a partial copy, so nothing is searched. */
 	/* The thread that searches for losses. It has no heads, and owns the following members
 	 * while it runs. */
 	struct merger salvager;
@@ -261,7 +263,7 @@ static void join(struct merger *merger)
 	merger->has_thread = false;
 }
 
-/* If the thread cannot be started, the next search tries again. */
+/* If the thread cannot be started, the next tick tries again. */
 static void tick_salvager(struct folders *folders)
 {
 	struct mergers *mergers = folders->mergers;
@@ -269,8 +271,11 @@ static void tick_salvager(struct folders *folders)
 
 	if (atomic_load(&salvager->has_ended))
 		join(salvager);
-	if (salvager->has_thread || !losses_are_due(&mergers->losses, folders) ||
-	    !splits_may_salvage(folders) ||
+	if (salvager->has_thread || mergers->is_without_holes ||
+	    clock_mono_ms() < mergers->losses.search_ms)
+		return;
+	mergers->is_without_holes = !losses_may_exist(folders);
+	if (mergers->is_without_holes || !splits_may_salvage(folders) ||
 	    cluster_candidates(folders->cluster, &mergers->members) < 0)
 		return;
 	atomic_store(&salvager->has_ended, false);
@@ -293,6 +298,11 @@ void mergers_tick(struct folders *folders)
 			start(merger);
 	}
 	tick_salvager(folders);
+}
+
+void mergers_note_holes(struct folders *folders)
+{
+	folders->mergers->is_without_holes = false;
 }
 
 void mergers_join(struct folders *folders)

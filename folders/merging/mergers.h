@@ -18,5 +18,8 @@ void mergers_free(struct folders *folders);
 /* Starts threads for the merges that are due. Does not wait. Called each second. */
 void mergers_tick(struct folders *folders);
 
+/* Reports that a partial copy has changed, or the verdict on a hole. */
+void mergers_note_holes(struct folders *folders);
+
 /* Waits until all threads have ended. Call it after content_stop, which makes their merges fail. */
 void mergers_join(struct folders *folders);

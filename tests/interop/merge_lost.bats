@@ -74,7 +74,7 @@ shows() {
 	change 1 plan rotten-name:second
 	becomes plan text:first rotten-name:second
 	lose rotten-name
-	wait_for 60 grep -F plan "$(mnt 1)/status/damaged"
+	wait_for 60 grep -F "$(present 1 plan .cid)" "$(mnt 1)/status/damaged"
 	rm "$(mnt 1)/pins/$kept.json"
 	wait_for 60 has_versions 2 plan 1 2
 	wait_for 60 shows 2 plan/text first
