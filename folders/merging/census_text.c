@@ -246,9 +246,11 @@ static void add_problem(struct problem_report *report, const struct census_pin *
 	problems_add(report->problems, PROBLEM_VERSIONS_APART, fact_text("path", name.s),
 		     fact_number("versions", versions), fact_flag("mergeable", is_mergeable),
 		     fact_text("reason", reason), fact_text("version", suffixed.s),
-		     fact_text("new_path", renamed.s),
 		     fact_text("cid", cid_text(&odd->vector.cid).s),
 		     fact_flag("incomplete", may_lack_blocks));
+	if (!odd->lacks_root) /* Without its root, a version could not be stored under a new name.
+			       */
+		problems_add_fact(report->problems, fact_text("new_path", renamed.s));
 	if (report->config_folder)
 		problems_add_fact(
 		    report->problems,

@@ -80,6 +80,7 @@ shows() {
 	wait_for 60 shows 2 plan/text first
 
 	wait_for 20 grep 'files/plan has 2 versions.*no machine has the first block' "$(mnt 1)/health/problems"
+	fails grep 'under another name' "$(mnt 1)/health/problems"
 	(cd "$(mnt 1)" && eval "$(sed -n 's/.*has 2 versions.*to remove it: \(rm [^ ]*json\).*/\1/p' health/problems)")
 	becomes plan text:first
 }

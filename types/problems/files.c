@@ -131,7 +131,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    "{if config}to{end}{unless config}To{end} keep one of them under another "
 		    "name: {command}",
 		    .page = "To keep one of them under another name: {command}",
-		    .command = "mv {version:word} {new_path:word}" },
+		    .command = "mv {version:word} {new_path:word}", .when = "new_path" },
 		  { "; ", "to remove it: {command}",
 		    .command = "{if incomplete}rm pins/{cid}.json{end}{unless incomplete}rm -r "
 			       "{version:word}{end}",
