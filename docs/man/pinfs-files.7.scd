@@ -144,6 +144,7 @@ this peer, has all earlier changes on its disk, or it returns the reason why
 that is not possible. Just after another peer has become unreachable, it can
 take 5 seconds longer. _status/files_ lists the name until another peer has it,
 unless only one copy is wanted. *sync files/* waits for all names.
+Older files can be missing on that holder, but only if this peer lacks them too.
 
 Reading _files/NAME~stored_ does the same and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
