@@ -5,6 +5,7 @@
  */
 #include "cluster/pins/verdicts.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -293,6 +294,7 @@ static void count_copies(void *arg)
 			struct verdict_summary *summary =
 			    find_summary(&verdicts->hearing.summaries, &counts->v[i].cid);
 
+			assert(summary);
 			summary->n_whole = (unsigned)counts->v[i].pinned;
 			summary->n_usable = (unsigned)counts->v[i].usable;
 		}

@@ -1,3 +1,4 @@
+#undef _FORTIFY_SOURCE /* It defines open in the header. */
 #include "tests/sim/world/system/names.h"
 
 #include <fcntl.h>
