@@ -235,8 +235,10 @@ void split_cars_tick(struct split_cars *cars)
 		on_answered(cars);
 }
 
-void split_cars_note_part(struct split_cars *cars)
+/* Other peers can have the remaining parts, and a running fetch does not notice the new blocks. */
+void split_cars_note_part(struct split_cars *cars, const struct cid *root)
 {
+	tracker_restart_fetch(cars->cluster->tracker, root);
 	cars->may_have_parts = true;
 }
 

@@ -10,6 +10,7 @@
  */
 #pragma once
 
+struct cid;
 struct cluster;
 struct split_cars;
 
@@ -19,8 +20,8 @@ struct split_cars *split_cars_new(struct cluster *cluster);
 /* Frees @cars, which may be NULL, after the cluster has ended all its work. */
 void split_cars_free(struct split_cars *cars);
 
-/* Reports that the store has got a part. */
-void split_cars_note_part(struct split_cars *cars);
+/* Reports that the store has got a part of @root. */
+void split_cars_note_part(struct split_cars *cars, const struct cid *root);
 
 /* Starts or continues a pass, if one is due. Call it each second. */
 void split_cars_tick(struct split_cars *cars);

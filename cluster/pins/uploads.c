@@ -223,7 +223,7 @@ static void uploads_done(struct tracker_batch *write, int status)
 	struct cluster *cluster = batch->cluster;
 
 	if (cid_defined(&batch->root))
-		split_cars_note_part(cluster->uploads->split_cars);
+		split_cars_note_part(cluster->uploads->split_cars, &batch->root);
 	else if (status < 0 && !batch->is_retried)
 		log_warn("could not record %zu pins that Kubo made for a client, so they may "
 			 "remain in Kubo: %s",
