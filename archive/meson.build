@@ -17,7 +17,7 @@ archive_lib = static_library('archive',
   'peer/fetch.c', 'peer/source.c',
   # Restoring and healing
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
-  'peer/delivery.c', 'peer/restore.c',
+  'peer/refill.c', 'peer/delivery.c', 'peer/restore.c',
   # The thread, and the record of the last save
   'last_save.c', 'archive.c',
   dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)

@@ -33,6 +33,14 @@ enum status_fault status_fault(const char *error, size_t n)
 	return FAULT_OTHER;
 }
 
+bool status_fault_has_holes(const char *error, size_t n)
+{
+	const size_t len = strlen(STATUS_HOLES);
+
+	return status_fault(error, n) == FAULT_DAMAGED ||
+	       (n >= len && memcmp(error, STATUS_HOLES, len) == 0);
+}
+
 static const char *find(const char *from, const char *end, const char *words)
 {
 	return memmem(from, (size_t)(end - from), words, strlen(words));

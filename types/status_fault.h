@@ -15,6 +15,8 @@
 #define STATUS_DAMAGED "damaged: "
 #define STATUS_BEFORE_BLOCK "the block "
 #define STATUS_AFTER_BLOCK " is wrong or lost"
+/* A copy that lacks only blocks which it never had has this beginning, and FAULT_OTHER. */
+#define STATUS_HOLES "context canceled: content not found for the paths in status/damaged"
 /* The beginnings of further errors. */
 #define STATUS_NO_ROOM "not enough space"
 #define STATUS_AWAITS_KUBO "waiting for Kubo: "
@@ -34,6 +36,10 @@ enum status_fault {
 
 /* Returns what the @n bytes at @error say. */
 enum status_fault status_fault(const char *error, size_t n);
+
+/* Returns whether the @n bytes at @error say that the copy lacks certain blocks, by damage or not.
+ */
+bool status_fault_has_holes(const char *error, size_t n);
 
 /* The first bad block of a copy. The texts are parts of the error, and are not terminated. */
 struct status_damage {

@@ -145,6 +145,17 @@ void archive_save_explain(struct archive_save *save, const struct err *obstacle)
 	save->obstacle = *obstacle;
 }
 
+void archive_save_suggest(struct archive_save *save, const struct err *obstacle)
+{
+	if (save->obstacle.code == 0)
+		save->obstacle = *obstacle;
+}
+
+bool archive_save_has(const struct archive_save *save, const struct cid *cid)
+{
+	return packs_find(save->folder.packs, cid, NULL);
+}
+
 /* ---- the steps ---- */
 
 static int take_dump(struct archive_save *save, struct err *e)
@@ -282,8 +293,8 @@ static int report_missing(void *job, const struct cid *cid, const struct pin_tex
 static int conclude(struct archive_save *save, struct err *e)
 {
 	const int r = each_missing(save, report_missing, save->job, e);
-	const char *advice =
-	    "start the machines that hold that content, see status/missing, and save again";
+	const char *advice = "start the machines that hold that content, see status/missing and "
+			     "status/damaged, and save again";
 
 	if (count_wanted(save) == 0)
 		advice = "status/files says what these changes wait for; then save again";

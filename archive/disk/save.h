@@ -52,6 +52,12 @@ int archive_save_next(struct archive_save *save, struct cid *ret_pin, struct cid
 /* Says why the copy cannot get content, and what to do, in case the snapshot stays incomplete. */
 void archive_save_explain(struct archive_save *save, const struct err *obstacle);
 
+/* Does the same, unless the save has an explanation already. */
+void archive_save_suggest(struct archive_save *save, const struct err *obstacle);
+
+/* Returns whether an intact pack lists the block @cid. It makes no call to the archive's disk. */
+bool archive_save_has(const struct archive_save *save, const struct cid *cid);
+
 /* Decides what a walk does with the block @cid. Returns 0 if it is to get the block, put it, and
  * continue with its links. Otherwise returns 1, or -errno. With 1, @ret lists the links that the
  * walk still has to follow, until the next call. */

@@ -26,7 +26,7 @@ struct adding {
 struct adding_pin {
 	const struct pin *saved; /* NULL if the entry is to be skipped */
 	bool had_copy;           /* Nothing was supplied, because a copy counted. */
-	bool is_supplied;        /* Kubo has all of it, so it can leave holders that are gone. */
+	bool is_supplied;        /* A holder can take it, so it may leave holders that are gone. */
 	bool is_written;         /* Result: the pin was added or changed. */
 	bool has_vanished;       /* Result: it @had_copy, but has left the pinset since, and was not
 				    added. */

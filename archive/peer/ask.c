@@ -10,6 +10,7 @@
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/safety/complete.h"
+#include "cluster/tracker/keep.h"
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "content/sync.h"
@@ -222,13 +223,39 @@ int archive_await_changes(const struct archive_peer *peer, struct buf *names, st
 
 /* ---- copies ---- */
 
+/* A reset or a downgrade can have left the row behind. */
+bool archive_list_holes(struct cluster *cluster, const struct store_txn *txn, const struct cid *cid,
+			struct hole_list *ret)
+{
+	struct partial_copy copy;
+	struct status_row status;
+	struct pin_row row;
+
+	if (holes_get_copy(txn, cid, &copy) < 0 ||
+	    !(keep_stored_reasons(cluster_tracker(cluster), txn, cid) & KEEP_AS_COPY))
+		return false;
+	holes_list(txn, cid, ret);
+	return pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
+	       status.status != STATUS_PINNED;
+}
+
+static bool has_all_but_holes(struct cluster *cluster, const struct store_txn *txn,
+			      const struct cid *cid)
+{
+	struct partial_copy copy;
+	struct hole_list holes;
+
+	return holes_get_copy(txn, cid, &copy) == 0 && copy.has_root &&
+	       archive_list_holes(cluster, txn, cid, &holes);
+}
+
 /* Adds the status of one member to @report. */
 static void note_status(struct archive_report *report, const struct rpc_pin_info *info)
 {
 	const enum status_fault fault = status_fault(info->error.p, info->error.n);
 
-	report->is_damaged |= fault == FAULT_DAMAGED;
-	if (fault == FAULT_DAMAGED || fault == FAULT_NO_ROOM || fault == FAULT_DISK_FULL ||
+	report->is_damaged |= status_fault_has_holes(info->error.p, info->error.n);
+	if (report->is_damaged || fault == FAULT_NO_ROOM || fault == FAULT_DISK_FULL ||
 	    info->status == STATUS_UNEXPECTEDLY_UNPINNED || info->copy.bytes > 0)
 		report->copy = ARCHIVE_COPY_PARTIAL;
 	if (copy_judge_answer(info) != COPY_COMING || fault == FAULT_AWAITS_KUBO)
@@ -268,7 +295,8 @@ static int judge(struct cluster *cluster, const struct store_txn *txn,
 	if (r < 0 && r != -ENOENT)
 		return r;
 	ret->is_coming = copies.by_state[COPY_ABSENT] > 0;
-	if (status.was_pinned || copies.by_state[COPY_UNCONFIRMED] > 0)
+	ret->is_damaged = has_all_but_holes(cluster, txn, cid);
+	if (status.was_pinned || ret->is_damaged || copies.by_state[COPY_UNCONFIRMED] > 0)
 		ret->copy = ARCHIVE_COPY_PARTIAL;
 	else if (ret->is_coming || copies.by_state[COPY_COMING] > 0)
 		ret->copy = ARCHIVE_COPY_COMING;

@@ -6,6 +6,7 @@
 
 #include "archive/peer/commands.h"
 #include "cluster/shown.h"
+#include "store/holes.h"
 
 /* The most CIDs of one question. */
 #define ARCHIVE_ASK_MAX 1024
@@ -32,6 +33,10 @@ int archive_await_pinset(const struct archive_peer *peer, struct err *e);
  * the pin name of each folder where that has failed to @names, with a terminating zero. Returns 0
  * or -errno. */
 int archive_await_changes(const struct archive_peer *peer, struct buf *names, struct err *e);
+
+/* Returns whether this peer keeps a partial copy of @cid, and then puts @ret before its holes. */
+bool archive_list_holes(struct cluster *cluster, const struct store_txn *txn, const struct cid *cid,
+			struct hole_list *ret);
 
 /* What the reachable members, including this peer, report about the content of a pin. */
 enum archive_copy {

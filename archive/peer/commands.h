@@ -24,5 +24,5 @@ int archive_peer_save(const struct archive_peer *peer, struct err *e);
 /* Adds the pins of a snapshot that the cluster lacks, and supplies their content (restore.c). */
 int archive_peer_restore(const struct archive_peer *peer, struct err *e);
 
-/* Supplies content for the pins that have no complete copy (restore.c). */
+/* Supplies content for this peer's holes, and for pins without a complete copy (restore.c). */
 int archive_peer_heal(const struct archive_peer *peer, struct err *e);

@@ -7,9 +7,11 @@
 
 #include "archive/disk/snapshot.h"
 #include "archive/peer/holders.h"
+#include "archive/peer/refill.h"
 #include "archive/peer/supply.h"
 #include "cluster/context/context.h"
 #include "cluster/members/no_copies.h"
+#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_damage.h"
 #include "types/cid_set.h"
 #include "types/hash.h"
@@ -27,13 +29,15 @@
 enum need {
 	NEED_NO_COPY, /* A copy counts, or the pin has no content of its own. */
 	NEED_COPY,
-	NEED_CONTENT, /* Kubo lacks blocks of it. */
-	NEED_HOLDER,  /* It is stranded, and the command changes no pin. */
+	NEED_CONTENT,      /* Kubo lacks blocks of it. */
+	NEED_PARTIAL_COPY, /* The same is true, but its holders are to take the other blocks now. */
+	NEED_HOLDER,       /* It is stranded, and the command changes no pin. */
 };
 
 struct delivery {
 	const struct archive_peer *peer;
 	const struct adding *adding;
+	struct packs *packs;
 	struct supply supply;
 	struct holders holders;
 	/* The lines of the new pins that lack content. They would block the queue of a Go peer, so
@@ -72,6 +76,7 @@ int delivery_new(const struct archive_peer *peer, struct packs *packs, const str
 	}
 	delivery->peer = peer;
 	delivery->adding = adding;
+	delivery->packs = packs;
 	cid_set_init(&delivery->too_large);
 	delivery->postponed.folder = delivery->vanished.folder = peer->job->spool_folder.s;
 	holders_init(&delivery->holders, peer);
@@ -95,6 +100,11 @@ void delivery_free(struct delivery *delivery)
 
 /* ---- handing pins over to their holders ---- */
 
+static bool is_supplied(enum need need)
+{
+	return need == NEED_COPY || need == NEED_PARTIAL_COPY;
+}
+
 static bool is_postponed(const struct delivery *delivery, size_t index)
 {
 	return !delivery->is_finishing && delivery->needs[index] == NEED_CONTENT &&
@@ -113,20 +123,28 @@ static int postpone(struct delivery *delivery, struct spool *lines, const struct
 	return r < 0 ? archive_job_spool_failure(delivery->peer->job, r, e) : 0;
 }
 
+static enum holders_hope hope_of(const struct delivery *delivery, size_t index)
+{
+	const enum need need = delivery->needs[index];
+
+	if (need != NEED_CONTENT && need != NEED_PARTIAL_COPY)
+		return HOPE_SUPPLIED;
+	if (delivery->reports[index].is_damaged)
+		return HOPE_REPAIRED;
+	return need == NEED_PARTIAL_COPY ? HOPE_PARTIAL : HOPE_FAINT;
+}
+
 static int await_pin(struct delivery *delivery, size_t index, struct err *e)
 {
 	struct pin *pin = &delivery->pins[index];
-	enum holders_hope hope = HOPE_SUPPLIED;
 	int64_t needed_until = 0;
 
-	if (delivery->needs[index] == NEED_CONTENT)
-		hope = delivery->reports[index].is_damaged ? HOPE_REPAIRED : HOPE_FAINT;
 	if (delivery->adding) {
 		if (adding_renew(delivery->adding, pin) < 0)
 			return err_sys(e, -ENOMEM, "cannot wait for the holders");
 		needed_until = pin->expire_at == PIN_TIME_UNSET ? INT64_MAX : pin->expire_at;
 	}
-	return holders_add(&delivery->holders, pin, hope, needed_until, e);
+	return holders_add(&delivery->holders, pin, hope_of(delivery, index), needed_until, e);
 }
 
 static bool is_allocated_here(struct cluster *cluster, const struct cid *cid)
@@ -149,7 +167,7 @@ static int add_pins(struct delivery *delivery, size_t end, struct err *e)
 		delivery->added[i] = (struct adding_pin){
 			.saved = is_postponed(delivery, i) ? NULL : &delivery->pins[i],
 			.had_copy = delivery->reports[i].copy == ARCHIVE_COPY_WHOLE,
-			.is_supplied = delivery->needs[i] == NEED_COPY,
+			.is_supplied = is_supplied(delivery->needs[i]),
 		};
 	return delivery->adding && first < end
 		   ? adding_commit(delivery->adding, &delivery->added[first], end - first, e)
@@ -179,7 +197,7 @@ static int follow_up(struct delivery *delivery, size_t index, struct err *e)
 		archive_job_count(delivery->peer->job, ARCHIVE_PINS_DONE, 1);
 		return 0;
 	}
-	if (need == NEED_COPY && is_allocated_here(delivery->peer->cluster, &pin->cid))
+	if (is_supplied(need) && is_allocated_here(delivery->peer->cluster, &pin->cid))
 		delivery->supply.parcel.staying_bytes += delivery->sizes[index];
 	r = await_pin(delivery, index, e);
 	if (r < 0)
@@ -265,12 +283,27 @@ static bool find_size_key(const struct pin *pin, struct cid *ret)
 	return true;
 }
 
+/* Returns whether the holders will take a pin around its holes at the next handover. They do so for
+ * a version that has its root, and a new pin that lacks content is postponed first. */
+static bool takes_holes(struct delivery *delivery, size_t index)
+{
+	const struct pin *pin = &delivery->pins[index];
+	struct version_info info;
+
+	version_info_read(pin, &info);
+	return version_is_made(&info) &&
+	       (delivery->is_finishing || delivery->reports[index].copy != ARCHIVE_COPY_UNPINNED) &&
+	       (packs_find(delivery->packs, &pin->cid, NULL) ||
+		supply_is_in_kubo(&delivery->supply, &pin->cid));
+}
+
 /* Supplies the content of one pin. Returns its enum need, or -errno. */
 static int supply_pin(struct delivery *delivery, size_t index, struct err *e)
 {
 	const struct archive_report *report = &delivery->reports[index];
 	struct cid root, key;
 	const bool has_key = find_size_key(&delivery->pins[index], &key);
+	bool may_have_holes;
 
 	if (report->copy == ARCHIVE_COPY_WHOLE ||
 	    !archive_pin_root(&delivery->pins[index], &root) ||
@@ -278,19 +311,23 @@ static int supply_pin(struct delivery *delivery, size_t index, struct err *e)
 		return NEED_NO_COPY;
 	if (report->is_stranded && !delivery->adding)
 		return NEED_HOLDER;
-	if (delivery->is_finishing || (has_key && cid_set_has(&delivery->too_large, &key)))
+	may_have_holes = takes_holes(delivery, index);
+	if ((delivery->is_finishing && !may_have_holes) ||
+	    (has_key && cid_set_has(&delivery->too_large, &key)))
 		return NEED_CONTENT;
 	for (unsigned attempt = 0; attempt < 2; attempt++) {
 		const uint64_t pinned_before = delivery->supply.parcel.pinned_bytes;
 		int r;
 
 		archive_job_step(delivery->peer->job, "sending content to Kubo");
-		r = supply_tree(&delivery->supply, &root, report, e);
+		r = supply_tree(&delivery->supply, &root, report, may_have_holes, e);
 		if (r < 0)
 			return r;
 		delivery->sizes[index] = delivery->supply.parcel.pinned_bytes - pinned_before;
-		if (r != SUPPLY_NO_ROOM)
-			return r == SUPPLY_WHOLE ? NEED_COPY : NEED_CONTENT;
+		if (r == SUPPLY_WHOLE)
+			return NEED_COPY;
+		if (r == SUPPLY_LACKING)
+			return may_have_holes ? NEED_PARTIAL_COPY : NEED_CONTENT;
 		r = make_room(delivery, index, e);
 		if (r < 0)
 			return r;
@@ -347,6 +384,19 @@ static int deliver_lines(struct delivery *delivery, const struct spool *dump, st
 	return r < 0 ? r : deliver_batch(delivery, e);
 }
 
+int delivery_refill(struct delivery *delivery, struct err *e)
+{
+	struct parcel *parcel = &delivery->supply.parcel;
+	const int r = refill_run(&delivery->supply, e);
+
+	delivery->has_lacked_room |= r == SUPPLY_NO_ROOM;
+	parcel->staying_bytes = parcel->pinned_bytes;
+	/* The walks of the pins may fetch what these walks have lacked. */
+	packs_unmark_all(delivery->packs,
+			 SUPPLY_MARK_VISITED | SUPPLY_MARK_LACKING | SUPPLY_MARK_SAFE);
+	return r < 0 ? r : 0;
+}
+
 int delivery_run(struct delivery *delivery, const struct spool *dump, struct err *e)
 {
 	int r = deliver_lines(delivery, dump, e);
@@ -369,6 +419,9 @@ int delivery_finish(struct delivery *delivery, struct err *e)
 	r = holders_await(&delivery->holders, 0, e);
 	if (r < 0)
 		return r;
+	/* Other copies can lack blocks of these pins. */
+	if (archive_job_counter(delivery->peer->job, ARCHIVE_BYTES_DONE) > 0)
+		tracker_retry_holes(cluster_tracker(delivery->peer->cluster));
 	delivery->is_finishing = true;
 	r = delivery_run(delivery, &delivery->postponed, e);
 	return r < 0 ? r : holders_await(&delivery->holders, 0, e);

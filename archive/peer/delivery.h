@@ -24,6 +24,10 @@ int delivery_new(const struct archive_peer *peer, struct packs *packs, const str
 /* Ends the holds, and frees @delivery, which may be NULL. */
 void delivery_free(struct delivery *delivery);
 
+/* Fills the holes of this peer's own copies (refill.h). Call it before delivery_run. Returns 0 or
+ * -errno. */
+int delivery_refill(struct delivery *delivery, struct err *e);
+
 /* Delivers the pins of @dump. The last ones can still be awaited. Returns 0
  * or -errno. */
 int delivery_run(struct delivery *delivery, const struct spool *dump, struct err *e);

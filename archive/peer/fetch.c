@@ -7,8 +7,10 @@
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_disk.h"
 #include "ipfs/kubo_walk.h"
+#include "types/cid_set.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/quote.h"
 #include "util/timer.h"
 
 #define WALKS_MAX 64
@@ -23,6 +25,8 @@
  * nothing (cluster/members/links_stall.h). It hears of the wait after SILENCE_MS. */
 #define HELD_PATIENCE_MS (2 * PATIENCE_MS)
 #define SILENCE_MS 1000
+/* A usable copy (store/holes.h) lacks only blocks for which this peer has waited already. */
+#define USABLE_PATIENCE_MS 3000
 /* The walks end if Kubo has answered neither the tracker nor the save for this time. */
 #define HANGING_MS (4 * PATIENCE_MS)
 #define ROOM_BYTES ((uint64_t)1 << 20) /* Kubo's space is checked after fetching this much. */
@@ -50,7 +54,10 @@ struct fetch {
 	/* The next pins. Those from @n_started on have no walk yet. */
 	struct cid pins[WALKS_MAX], roots[WALKS_MAX];
 	enum archive_copy copies[WALKS_MAX];
+	bool is_usable[WALKS_MAX]; /* This peer has a usable copy, and no holder a whole one. */
 	size_t n_pins, n_started;
+
+	struct cid_set lost; /* the lost holes of the pins so far, which no walk waits for */
 
 	uint64_t fetched; /* the bytes that the tracker has not heard of yet */
 	bool is_check_due;
@@ -76,6 +83,8 @@ static int has_block(struct kubo_walk_sink *sink, const struct cid *cid, struct 
 	if (r < 0)
 		fetch->status = r;
 	archive_job_touch(fetch->peer->job);
+	if (r == 0 && cid_set_has(&fetch->lost, cid))
+		return dag_links_begin(ret, CODEC_RAW, NULL, 0) == 0;
 	return r;
 }
 
@@ -147,6 +156,47 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 
 /* ---- starting walks ---- */
 
+static void explain_loss(struct fetch *fetch, const struct hole *hole)
+{
+	struct err obstacle;
+	char path[120];
+
+	quote_line(hole->path, hole->path_len, path, sizeof(path));
+	err_set(
+	    &obstacle, -EIO,
+	    "no machine has %s%s%s: status/damaged lists such files, which archive/heal can bring "
+	    "back from another archive; for other content, see status/missing",
+	    hole->path_len > 0 ? "all of '" : "some of its blocks", path,
+	    hole->path_len > 0 ? "'" : "");
+	archive_save_suggest(fetch->save, &obstacle);
+}
+
+/* Notes the lost holes of this peer's copy of @pin, and returns whether that copy is partial and
+ * usable. After a failure, the walks only wait longer. */
+static bool note_lost_holes(struct fetch *fetch, const struct cid *pin)
+{
+	struct hole_facts facts;
+	struct hole_list holes;
+	struct store_txn *txn;
+	struct hole hole;
+	struct cid block;
+	bool has_holes, is_usable;
+
+	if (store_read(cluster_store(fetch->peer->cluster), &txn) < 0)
+		return false;
+	has_holes = archive_list_holes(fetch->peer->cluster, txn, pin, &holes);
+	while (has_holes && holes_next(&holes, &hole)) {
+		hole_cid(&hole, &block);
+		if (holes_find(txn, &block, &facts) == 0 && facts.is_lost &&
+		    !archive_save_has(fetch->save, &block) &&
+		    cid_set_add(&fetch->lost, &block) == 0)
+			explain_loss(fetch, &hole);
+	}
+	is_usable = has_holes && holes_is_usable(txn, pin);
+	store_read_end(txn);
+	return is_usable;
+}
+
 /* Takes the next pins. Returns their number, or -errno. */
 static int take_pins(struct fetch *fetch)
 {
@@ -161,6 +211,9 @@ static int take_pins(struct fetch *fetch)
 	if (r >= 0 && fetch->n_pins > 0 && fetch->reach == ARCHIVE_FROM_PEERS) {
 		r = archive_ask_copies(fetch->peer, fetch->pins, fetch->n_pins, fetch->copies,
 				       fetch->error);
+		for (size_t i = 0; r == 0 && i < fetch->n_pins; i++)
+			fetch->is_usable[i] = fetch->copies[i] != ARCHIVE_COPY_WHOLE &&
+					      note_lost_holes(fetch, &fetch->pins[i]);
 		fetch->sink.active_ms = clock_mono_ms();
 		uv_update_time(&fetch->loop);
 		archive_job_touch(fetch->peer->job);
@@ -175,15 +228,23 @@ static bool is_worth_a_walk(const struct fetch *fetch, enum archive_copy copy)
 	return copy == ARCHIVE_COPY_WHOLE || copy == ARCHIVE_COPY_PARTIAL;
 }
 
+static int64_t patience_of(const struct fetch *fetch, size_t index)
+{
+	if (fetch->reach != ARCHIVE_FROM_PEERS)
+		return 0;
+	if (fetch->copies[index] == ARCHIVE_COPY_WHOLE)
+		return HELD_PATIENCE_MS;
+	return fetch->is_usable[index] ? USABLE_PATIENCE_MS : PATIENCE_MS;
+}
+
 static int start_walk(struct fetch *fetch, size_t index)
 {
 	const enum archive_copy copy = fetch->copies[index];
-	const int64_t patience_ms = copy == ARCHIVE_COPY_WHOLE ? HELD_PATIENCE_MS : PATIENCE_MS;
 	const struct kubo_walk_options opt = {
 		.purpose = KUBO_WALK_COPY,
 		.tree = { .root = &fetch->roots[index], .gives_repeats = true },
 		.repository = fetch->has_repository ? &fetch->repository : NULL,
-		.patience_ms = fetch->reach == ARCHIVE_FROM_PEERS ? patience_ms : 0,
+		.patience_ms = patience_of(fetch, index),
 		.sink = &fetch->sink,
 		.reads_only_files = fetch->reach == ARCHIVE_FROM_FILES,
 	};
@@ -340,11 +401,13 @@ int archive_fetch(const struct archive_peer *peer, struct archive_save *save,
 	fetch->save = save;
 	fetch->reach = reach;
 	fetch->error = e;
+	cid_set_init(&fetch->lost);
 	fetch->sink = (struct kubo_walk_sink){ .has = has_block, .receive = receive_block };
 	/* Each block is hashed, so the files of a Kubo that is stopped serve too. */
 	fetch->has_repository = kubo_disk_find(config, &fetch->repository) != KUBO_DISK_NONE;
 	if (fetch->has_repository || reach != ARCHIVE_FROM_FILES)
 		r = run_loop(fetch, config);
+	cid_set_deinit(&fetch->lost);
 	free(fetch);
 	return r;
 }

@@ -8,8 +8,6 @@
 /* The pause before the first retry. It doubles, so that the retries of a supplied pin outlast the
  * time for which a silent member is not asked (SURVEY_UNRESPONSIVE_MS). */
 #define RETRY_MS timer_ms("archive_retry", 2500)
-/* It exceeds the default pin_timeout, after which a Go peer turns to other pins. */
-#define STALL_MS timer_ms("archive_stall", 300000)
 #define PAUSE_MIN_MS 50
 #define PAUSE_MAX_MS 2000
 /* A pause is so many times as long as its question, which burdens the holders. */
@@ -80,6 +78,7 @@ static void note_progress(struct holders *holders, struct awaited *awaited,
 			  const struct archive_report *report)
 {
 	if (report->copy == ARCHIVE_COPY_WHOLE || report->bytes > awaited->bytes ||
+	    (report->is_damaged && !report->is_coming) ||
 	    (report->is_busy && awaited->hope == HOPE_SUPPLIED)) {
 		holders->progress_ms = clock_mono_ms();
 		archive_job_touch(holders->peer->job);
@@ -91,10 +90,10 @@ static enum verdict judge(const struct holders *holders, const struct awaited *a
 			  const struct archive_report *report)
 {
 	static const uint8_t retries_max[] = {
-		[HOPE_SUPPLIED] = 3, [HOPE_REPAIRED] = 1, [HOPE_FAINT] = 0
+		[HOPE_SUPPLIED] = 3, [HOPE_REPAIRED] = 1, [HOPE_PARTIAL] = 1, [HOPE_FAINT] = 0
 	};
 	const int64_t now_ms = clock_mono_ms();
-	const int64_t patience_ms = awaited->hope == HOPE_FAINT ? 2 * RETRY_MS : STALL_MS;
+	const int64_t patience_ms = awaited->hope == HOPE_FAINT ? 2 * RETRY_MS : HOLDERS_STALL_MS;
 
 	if (report->copy == ARCHIVE_COPY_WHOLE)
 		return VERDICT_DONE;
@@ -102,6 +101,8 @@ static enum verdict judge(const struct holders *holders, const struct awaited *a
 		return VERDICT_DONE;
 	if (report->is_coming)
 		return now_ms < holders->progress_ms + patience_ms ? VERDICT_WAIT : VERDICT_MISSING;
+	if (awaited->hope == HOPE_PARTIAL && report->is_damaged)
+		return VERDICT_MISSING;
 	if (now_ms < awaited->tried_ms + (RETRY_MS << awaited->n_retries))
 		return VERDICT_WAIT;
 	return awaited->n_retries < retries_max[awaited->hope] ? VERDICT_RETRY : VERDICT_MISSING;

@@ -10,11 +10,17 @@
 #pragma once
 
 #include "archive/peer/ask.h"
+#include "util/timer.h"
+
+/* Holders are given up after this time without progress. It exceeds the default pin_timeout, after
+ * which a Go peer turns to other pins. */
+#define HOLDERS_STALL_MS timer_ms("archive_stall", 300000)
 
 /* How likely a holder is to complete a pin. */
 enum holders_hope {
 	HOPE_SUPPLIED, /* This peer's Kubo has all of it. */
 	HOPE_REPAIRED, /* Kubo lacks blocks, but a damaged copy may have just those. */
+	HOPE_PARTIAL,  /* Kubo lacks blocks of a version, whose holders are to take all others. */
 	HOPE_FAINT,    /* Kubo lacks blocks, which only an unknown node could have. */
 };
 

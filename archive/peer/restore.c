@@ -5,6 +5,7 @@
 #include "archive/disk/snapshot.h"
 #include "archive/peer/ask.h"
 #include "archive/peer/delivery.h"
+#include "archive/peer/refill.h"
 #include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
@@ -114,6 +115,9 @@ static int deliver(const struct archive_peer *peer, const struct selection *sele
 
 	if (r < 0)
 		return r;
+	r = selection->adding ? 0 : delivery_refill(delivery, e);
+	if (r < 0)
+		goto out;
 	r = delivery_run(delivery, &selection->present, e);
 	if (r < 0)
 		goto out;
@@ -177,6 +181,8 @@ static int heal_pinset(const struct archive_peer *peer, struct archive_folder *f
 	if (r == 0)
 		r = deliver(peer, &selection, advice, e);
 	selection_deinit(&selection);
+	if (r == 0)
+		r = refill_report(peer, e);
 	return r < 0 ? r : archive_job_conclude(peer->job, LACKS, advice, e);
 }
 

@@ -270,14 +270,14 @@ static int walk(struct supply *supply, const struct cid *root, struct step step,
 			return r;
 		pop(&supply->steps, &cid, &step);
 		marks = packs_marks(supply->packs, &cid);
-		if (step.is_entered)
+		if (step.is_entered) {
 			r = leave(supply, &cid, &step, e);
-		else if (marks & SUPPLY_MARK_LACKING)
-			supply->n_lacking++;
-		else if (marks & skipped)
+		} else if (marks & skipped) {
+			supply->n_lacking += !!(marks & SUPPLY_MARK_LACKING);
 			supply->n_unsafe += !(marks & SUPPLY_MARK_SAFE);
-		else
+		} else {
 			r = enter(supply, &cid, &step, e);
+		}
 		if (r == SUPPLY_NO_ROOM)
 			abandon(supply);
 		if (r != 0)
@@ -286,8 +286,13 @@ static int walk(struct supply *supply, const struct cid *root, struct step step,
 	return supply->n_lacking > 0 ? SUPPLY_LACKING : SUPPLY_WHOLE;
 }
 
+static bool is_taken(int result, bool takes_holes)
+{
+	return result == SUPPLY_WHOLE || (result == SUPPLY_LACKING && takes_holes);
+}
+
 int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
-		struct err *e)
+		bool takes_holes, struct err *e)
 {
 	const size_t loose_before = supply->loose.len;
 	struct packed_facts facts = { .has_links = true };
@@ -299,12 +304,25 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
 	supply->parcel.is_repair = report->is_damaged;
 	r = walk(supply, root, step, SUPPLY_MARK_VISITED, e);
-	/* Only a whole tree is worth supplying again what a collection may have taken. */
-	if (r == SUPPLY_WHOLE && supply->n_unsafe > 0)
+	/* What a collection may have deleted is supplied again only if a holder will take it. */
+	if (is_taken(r, takes_holes) && supply->n_unsafe > 0)
 		r = walk(supply, root, step, SUPPLY_MARK_SAFE, e);
-	if (r == SUPPLY_WHOLE)
+	if (is_taken(r, takes_holes))
 		supply->loose.len = loose_before;
 	return r;
+}
+
+int supply_hole(struct supply *supply, const struct cid *hole, struct err *e)
+{
+	supply->fetches_left = 0;
+	supply->parcel.is_repair = true;
+	return walk(supply, hole, (struct step){ .is_expected = true }, SUPPLY_MARK_VISITED, e);
+}
+
+bool supply_is_in_kubo(struct supply *supply, const struct cid *cid)
+{
+	archive_job_touch(supply->parcel.peer->job);
+	return blocking_kubo_get_local(&supply->kubo, cid, NULL) == 0;
 }
 
 void supply_release(struct supply *supply, bool has_failures)

@@ -13,7 +13,8 @@
 
 #define SUPPLY_MARK_VISITED PACK_MARK_COMMAND
 #define SUPPLY_MARK_LACKING (PACK_MARK_COMMAND << 1) /* The block, or one below it, is lacking. */
-/* The block and all below it are held, or belong to a pin that a holder has. */
+/* The block and all that can be supplied below it are held, or belong to a pin that a holder has.
+ */
 #define SUPPLY_MARK_SAFE (PACK_MARK_COMMAND << 3)
 
 enum supply_result {
@@ -47,10 +48,18 @@ int supply_init(struct supply *supply, const struct archive_peer *peer, struct p
 /* Releases the holds and the memory. */
 void supply_deinit(struct supply *supply);
 
-/* Supplies the tree @root of a pin with this @report. Its last blocks stay in the parcel. Returns
- * an enum supply_result, or -errno. */
+/* Supplies the tree @root of a pin with this @report. Its last blocks stay in the parcel. With
+ * @takes_holes, the caller lets holders take the tree even if it lacks blocks, before it calls
+ * supply_release. Returns an enum supply_result, or -errno. */
 int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
-		struct err *e);
+		bool takes_holes, struct err *e);
+
+/* Does the same for the tree at a @hole of one of this peer's copies. It fetches nothing, since the
+ * tracker asks the other members. */
+int supply_hole(struct supply *supply, const struct cid *hole, struct err *e);
+
+/* Returns whether Kubo has the intact block @cid. Call parcel_send first. */
+bool supply_is_in_kubo(struct supply *supply, const struct cid *cid);
 
 /* Ends the holds, after the holders have pinned each whole tree. With @has_failures, they have not.
  */

@@ -331,7 +331,10 @@ limit_kubo() {
 	rm "$(repository 1)/created-by-pinfs"
 	holders_start
 	refused "Input/output error" archive_do restore "$B"
-	[ "$(process_read "$(pid_of "$M")")" -lt 20000000 ]
+	# The film is read from the archive, from the crowded Kubo before it is added, and by the check of the copy.
+	bytes=$(process_read "$(pid_of "$M")")
+	echo "pinfs has read $bytes bytes"
+	[ "$bytes" -lt 44000000 ]
 }
 
 # bats test_tags=extended

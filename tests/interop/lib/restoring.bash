@@ -124,3 +124,19 @@ collects() {
 	on "$1" curl -s -m $((60 * PINFS_SLOW)) -X POST 'http://127.0.0.1:9094/ipfs/gc?local=true'
 	! has_blocks "$1" "$garbage"
 }
+
+# has_holes N CID PATH...: whether host N lists exactly these paths as missing in that copy.
+has_holes() {
+	diff <(printf '%s\n' "${@:3}" | sort) <(grep -F "$2" "$(mnt "$1")/status/damaged" | sed 's/.*[ /]//' | sort)
+}
+
+# lose_blocks CID...: deletes these blocks on all hosts in $members, and lets a scrub notice that.
+lose_blocks() {
+	local n cid
+	for n in "${members[@]}"; do
+		for cid in "$@"; do
+			damage "$n" missing "$cid"
+		done
+	done
+	scrub "${members[@]}"
+}
