@@ -125,7 +125,7 @@ static void search(struct tracker *tracker, const struct store_txn *txn)
 			return;
 		}
 		if (keep_next(txn, mending->list, &place, &cid) < 0) {
-			mending->is_searching = mending->list++ != KEEP_LIST_RECORDS;
+			mending->is_searching = mending->list++ != KEEP_LIST_PARTS;
 			place = (struct keep_place){ .serial = 0 };
 		} else if (cid_defined(&cid) && !consider(tracker, txn, &cid, &place)) {
 			return;

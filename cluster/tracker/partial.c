@@ -149,6 +149,8 @@ bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 	if (!has_hiding_hole(txn, &copy->cid))
 		return false;
 	reasons = keep_stored_reasons(tracker, txn, &copy->cid);
+	if (reasons & KEEP_PART)
+		return true;
 	if (!(reasons & (KEEP_ALLOCATED | KEEP_HANDOVER)))
 		return !copy->is_framed && (reasons & (KEEP_LAST_VERSION | KEEP_UNREADABLE));
 	pin_init(&pin);
@@ -367,9 +369,7 @@ void partial_error(const struct tracker *tracker, const struct kubo_walk_result 
 			return;
 		}
 	}
-	snprintf(ret, STATUS_ERROR_MAX,
-		 "context canceled: content not found for the paths in status/damaged; "
-		 "health/problems says what to do");
+	snprintf(ret, STATUS_ERROR_MAX, STATUS_HOLES "; health/problems says what to do");
 }
 
 /* ---- changes ---- */

@@ -53,8 +53,8 @@ static int write_whole(struct store_txn *txn, struct outcome *outcome)
 	int r;
 
 	checks_get(txn, &outcome->cid, &record);
-	if (!is_tracked &&
-	    !(keep_stored_reasons(outcome->tracker, txn, &outcome->cid) & KEEP_FOR_HISTORY))
+	if (!is_tracked && !(keep_stored_reasons(outcome->tracker, txn, &outcome->cid) &
+			     (KEEP_FOR_HISTORY | KEEP_PART)))
 		return 0;
 	if (record.is_doubted && (is_tracked || record.damaged_ns > checked_ns))
 		return 0;

@@ -326,7 +326,7 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 	return SEARCH_FOUND;
 }
 
-/* Considers a version that may be kept only for the history. */
+/* Considers a version that may be kept only for the history, or the guard of a part. */
 static enum search consider_version(struct tracker *tracker, const struct store_txn *txn,
 				    enum keep_list list, const struct cid *cid)
 {
@@ -350,6 +350,8 @@ static enum keep_list list_of_stage(uint32_t stage)
 {
 	if (stage < SCRUB_LAST_VERSIONS)
 		return KEEP_LIST_PINS;
+	if (stage == SCRUB_PARTS)
+		return KEEP_LIST_PARTS;
 	return stage == SCRUB_LAST_VERSIONS ? KEEP_LIST_LAST_VERSIONS : KEEP_LIST_RECORDS;
 }
 
@@ -412,7 +414,7 @@ static void end_stage(struct tracker *tracker)
 	tracker->scrub.place = (struct keep_place){ .serial = 0 };
 	if (state->stage == SCRUB_UNHASHED) /* The next stage tries these copies again. */
 		state->n_unchecked = 0;
-	if (state->stage++ >= SCRUB_RECORDED) {
+	if (state->stage++ >= SCRUB_PARTS) {
 		if (state->n_unchecked == 0)
 			state->ended_ns = clock_now_ns();
 		state->complete_began_ns = all_checked_ns(state);

@@ -31,6 +31,7 @@ enum scrub_stage {
 	SCRUB_HASHED,        /* The other copies in the pinset. */
 	SCRUB_LAST_VERSIONS, /* The versions that have left the pinset (NOTE_LAST_VERSION). */
 	SCRUB_RECORDED,      /* The versions that Kubo pins only for their records. */
+	SCRUB_PARTS,         /* The guards of split CAR files (store/parts.h). */
 };
 
 struct scrub {

@@ -75,12 +75,12 @@ has_pins() {
 	waiting=$root
 	add_part 1 2 1 1
 	add_part 2 2 2 2
-	wait_for 60 counts 2 "$root"
+	wait_for 20 counts 2 "$root"
 	wait_for 30 has_pins 1 1
 	collects 1
 	fails has_blocks 1 "$root"
 	add_part 2 3 1 2
-	wait_for 60 counts 2 "$waiting"
+	wait_for 20 counts 2 "$waiting"
 	wait_for 30 has_pins 1 0
 	wait_for 30 has_only_pins 2
 	[ "$(find "$M/status/" -maxdepth 1 -name 'baf*' | wc -l)" = 2 ]
@@ -94,4 +94,18 @@ has_pins() {
 	wait_for 30 has_pins 1 0
 	collects 1
 	fails has_blocks 1 "$root"
+}
+
+# bats test_tags=extended
+@test "a part whose guard has lost a block does not stop collections" {
+	members=(1)
+	holders_start
+	add_part 1 3 1 1
+	guard=$(pins_in_kubo 1)
+	add_part 1 3 2 2
+	lose_blocks "$guard"
+	wait_for 30 collects 1
+	has_blocks 1 "$root" "$(cid_of "leaf 2 of 3")"
+	rm "$M/pins/$root.json"
+	wait_for 30 has_pins 1 0
 }
