@@ -2,7 +2,7 @@
 #include "tests/lib/unit.h"
 
 #include "cluster/pins/damaged.h"
-#include "cluster/tracker/damage.h"
+#include "cluster/tracker/partial.h"
 
 #define PIN "bafkqaaa"
 
@@ -30,7 +30,7 @@ TEST(the_error_text_gives_back_the_block_and_the_path)
 	char error[STATUS_ERROR_MAX];
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		damage_error(cases[i][0], "bafkb", error);
+		partial_damage_error(cases[i][0], "bafkb", error);
 		check_line(error, cases[i][1]);
 	}
 }
