@@ -280,13 +280,15 @@ static void choose_lasting(struct tracker *tracker, const struct store_txn *txn)
 	history_deinit(&history);
 }
 
-/* Returns whether an attempt is checking the pin @serial, and has begun with that before the scrub.
- * The copy does not count yet, but the attempt does not read its blocks again. */
+/* Returns whether an attempt is checking the pin @serial, and it or its base is older than the
+ * scrub. The copy does not count yet, but the attempt does not read its blocks again. */
 static bool has_earlier_check(const struct tracker *tracker, uint64_t serial)
 {
 	const struct op *op = ops_find(tracker, false, serial);
 
-	return op && op->check.cid && verified_is_overtaken(tracker, op->check.checked);
+	return op && op->check.cid &&
+	       (verified_is_overtaken(tracker, op->check.checked) ||
+		(op->folder != 0 && verified_is_old(tracker, &op->check.base)));
 }
 
 static enum search consider_pin(struct tracker *tracker, const struct store_txn *txn,
@@ -414,6 +416,9 @@ static void end_stage(struct tracker *tracker)
 	tracker->scrub.place = (struct keep_place){ .serial = 0 };
 	if (state->stage == SCRUB_UNHASHED) /* The next stage tries these copies again. */
 		state->n_unchecked = 0;
+	if (state->stage == SCRUB_PARTS && tracker->ops.has_old_base && state->n_unchecked == 0)
+		state->stage = SCRUB_UNHASHED; /* The cursor may have passed that version. */
+	tracker->ops.has_old_base &= state->stage != SCRUB_UNHASHED;
 	if (state->stage++ >= SCRUB_PARTS) {
 		if (state->n_unchecked == 0)
 			state->ended_ns = clock_now_ns();

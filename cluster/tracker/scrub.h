@@ -4,6 +4,8 @@
  * for the copies that were never hashed, and then for the others. The versions that have left it
  * come last.
  *
+ * The second pass is repeated if a version has inherited an old check from its base meanwhile.
+ *
  * A copy that does not count is left to the attempts to pin it. If one of them was checking it when
  * the scrub began, the scrub waits for its result.
  *

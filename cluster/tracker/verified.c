@@ -441,3 +441,10 @@ bool verified_is_stale(const struct store_txn *txn, const struct walk_base *base
 	       (partial_read(txn, &base->cid, &copy) &&
 		(copy.n_holes > base->n_holes || copy.checked.ns != base->checked.ns));
 }
+
+bool verified_is_old(const struct tracker *tracker, const struct walk_base *base)
+{
+	return cid_defined(&base->cid) && !base->is_partial &&
+	       (base->checked.ns < tracker->scrub.state.began_ns ||
+		verified_is_overtaken(tracker, base->checked));
+}

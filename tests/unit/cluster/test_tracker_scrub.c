@@ -94,6 +94,29 @@ VERSIONS_TEST(a_scrub_checks_a_version_that_is_kept_after_its_expiry)
 	assert_false(fix_record(f, 1).is_doubted);
 }
 
+VERSIONS_TEST(a_scrub_returns_to_a_version_that_has_inherited_an_old_check_behind_its_cursor)
+{
+	const struct cid second = cid_of(2);
+
+	fix_run(f);
+	fix_put_version(f, 1, true);
+	fix_settle(f, 0);
+	fix_after(f, 100);
+	fix_del(f, 1);
+	kubo_fake_mute(f->kubo, &second, true);
+	fix_put_version(f, 2, true);
+	fix_settle(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, true);
+	assert_int_equal(0, tracker_scrub(f->t, true));
+	while (kubo_fake_open(f->kubo) < 2)
+		fix_step(f);
+	kubo_fake_mute(f->kubo, &second, false);
+	fix_settle(f, 2);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, false);
+	await_end(f);
+	assert_true(fix_record(f, 2).checked_ns >= scrub_state(f).began_ns);
+}
+
 VERSIONS_TEST(a_copy_that_a_scrub_heals_keeps_counting)
 {
 	fix_run(f);
