@@ -641,6 +641,7 @@ static void carry_over(struct write *write, const struct buf *tree)
 	if (write->is_present && time_passed() >= write->present_since + PROMISE_AFTER)
 		write->promised_until = time_passed() + PROMISE_LASTS;
 	write->is_gone = !write->is_present;
+	write->is_awaited &= write->is_gone;
 	write->is_acknowledged = write->is_readable || (write->is_present && write->endangered);
 	if (write->is_readable)
 		write->endangered = 0;
@@ -665,11 +666,21 @@ static void find_writes(const struct buf *tree)
 			continue;
 		write = write_of(entry->write);
 		write->is_present = true;
-		write->is_awaited = false;
 		write->is_readable |= entry->access == ENTRY_READABLE;
 		if (entry->access == ENTRY_BEHIND_ROT)
 			write->endangered |= BY_DAMAGE;
 	}
+}
+
+int judge_find_hidden(const struct buf *tree)
+{
+	find_writes(tree);
+	each_item (const struct write, write, &writes)
+		if (write->is_present && write->is_acknowledged && !write->endangered &&
+		    !write->is_patch && !write->is_displaced && !write->folder_removed &&
+		    !is_accounted_for(write))
+			return number_of(write);
+	return NO_WRITE;
 }
 
 static void begin_period(void)

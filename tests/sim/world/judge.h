@@ -113,6 +113,9 @@ void judge_sight(const struct machine *machine, const char *path, int write);
 /* Returns whether what @machine shows can change without a step of its own user. */
 bool judge_may_change_under(const struct machine *machine);
 
+/* Returns a write that @tree has only behind a hole, although nothing excuses that, or NO_WRITE. */
+int judge_find_hidden(const struct buf *tree);
+
 /* All machines show @tree, an array of struct shown. This ends the period. The earlier versions are
  * read on @reader. */
 void judge_agreement(const struct buf *tree, struct machine *reader);

@@ -5,6 +5,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/steps.h"
+#include "tests/sim/world/system/clocks.h"
 
 /* How well the members have a block, or all blocks that a read needs. */
 enum safety {
@@ -21,6 +22,7 @@ struct reach {
 static struct buf versions;  /* struct cid */
 static struct reach *before; /* for each write, at losses_begin */
 static bool has_destroyed;
+static int64_t last_destruction;
 
 void losses_note_version(const struct cid *root)
 {
@@ -33,6 +35,18 @@ void losses_note_version(const struct cid *root)
 bool losses_are_possible(void)
 {
 	return has_destroyed;
+}
+
+int64_t losses_last_time(void)
+{
+	return last_destruction;
+}
+
+static void note_destruction(void)
+{
+	has_destroyed = true;
+	last_destruction = time_passed();
+	judge_note_destruction();
 }
 
 /* ---- blocks and trees ---- */
@@ -161,8 +175,7 @@ static struct reach *survey(void)
 
 void losses_begin(void)
 {
-	has_destroyed = true;
-	judge_note_destruction();
+	note_destruction();
 	before = survey();
 }
 
@@ -194,8 +207,7 @@ bool losses_note_import(const struct top *head)
 		node_mark_pinned(node_of(machine));
 	if (safety_of_tree(&head->version) == PROTECTED)
 		return true;
-	has_destroyed = true;
-	judge_note_destruction();
+	note_destruction();
 	return false;
 }
 

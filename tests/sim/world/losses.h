@@ -24,6 +24,9 @@ bool losses_note_import(const struct top *head);
 /* Returns whether the run has destroyed anything, or has imported unprotected content. */
 bool losses_are_possible(void);
 
+/* Returns the time_passed of the last such step. */
+int64_t losses_last_time(void);
+
 /* What the present versions of the running members lack, in ascending order. */
 enum head_holes {
 	HEADS_ARE_WHOLE,

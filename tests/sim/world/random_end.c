@@ -15,7 +15,7 @@
 #include "tests/sim/world/tally.h"
 #include "types/cid_block.h"
 
-#define WEEK_ONE_IN 4 /* of the runs that have lost nothing */
+#define WEEK_ONE_IN 4 /* One of so many runs looks back on the sixth day. */
 #define SYNC_TIME_MAX (5 * MINUTE)
 
 static bool is_holder(const struct machine *machine)
@@ -113,8 +113,12 @@ static void expect_own_copies(void)
 /* Rule 11. */
 static void expect_small_loss(void)
 {
-	sleep_for(2 * DAY);
-	settle();
+	if (choose(WEEK_ONE_IN) == 0)
+		look_back_after_six_days();
+	if (time_passed() < losses_last_time() + 8 * DAY) {
+		sleep_for(losses_last_time() + 8 * DAY - time_passed());
+		settle();
+	}
 	each_machine (machine)
 		if (is_member(machine))
 			expect_garbage_to_go(machine);
@@ -129,7 +133,6 @@ void random_end(const struct run_events *events)
 	keeping_check();
 	dismiss_reports(events);
 	if (events->dead || losses_look_at_heads() != HEADS_ARE_WHOLE) {
-		look_back_after_six_days();
 		expect_small_loss();
 	} else {
 		expect_no_problem_if_whole();

@@ -224,6 +224,17 @@ static bool may_await_loss(void)
 	return holes == HEAD_LACKS_ROOT || (holes == HEAD_LACKS_BLOCK && is_dead_machine_awaited());
 }
 
+/* Returns 0 if the members have brought back what a hole hides, and otherwise -EAGAIN. */
+static int check_salvaged(void)
+{
+	const int hidden = unreadable.len > 0 ? judge_find_hidden(&agreed_tree) : NO_WRITE;
+
+	if (hidden == NO_WRITE)
+		return 0;
+	return err_set(&obstacle, -EAGAIN, "write %d stays unreadable, although a survivor had it",
+		       hidden);
+}
+
 void settle(void)
 {
 	bool has_slept = false;
@@ -253,11 +264,11 @@ void settle(void)
 			has_slept = true;
 			began = quiet_since = time_running();
 		}
-		wait_for(POLL_TIME);
+		wait_for(time_running() < began + MINUTE ? POLL_TIME : QUIET_TIME);
 		if (compare_versions() < 0)
 			quiet_since = time_running();
 	} while (time_running() < quiet_since + QUIET_TIME || check_healed() < 0 ||
-		 compare_trees() < 0);
+		 compare_trees() < 0 || check_salvaged() < 0);
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
 	judge_agreement(&agreed_tree, any_member());
