@@ -68,6 +68,7 @@ static enum counter find_cause(const struct machine *machine, int error)
 	case ECONNREFUSED:
 	case ECONNRESET:
 	case ECONNABORTED:
+	case EHOSTUNREACH:
 	case EAGAIN:
 		return find_outage();
 	case ETIMEDOUT:

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/journal/journal.h"
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/replace.h"
@@ -27,13 +28,29 @@ static const char *end_of(const char *cid)
 	return cid + strlen(cid) - CID_END_LENGTH;
 }
 
+static void tell_if_bad(void *machine, const struct cid *cid, const struct buf *bytes)
+{
+	const struct node *node = node_of(machine);
+	const struct block_copy *copy = node_copy(node, cid);
+
+	if (copy->state != BLOCK_INTACT)
+		tell("    [%s]   its %s %s is %s%s", node->machine->name,
+		     cid_codec(cid) == CODEC_RAW ? "raw link" : "block", end_of(cid_text(cid).s),
+		     copies_state_text(copy->state), copy->stored ? "" : ", and was never here");
+}
+
 void details_of_kubos(void)
 {
 	if (!are_shown)
 		return;
-	each_machine (machine)
-		list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
-			tell("    [%s] Kubo pins %s", machine->name, end_of(cid_text(&pin->cid).s));
+	each_machine (machine) {
+		list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item) {
+			tell("    [%s] Kubo pins %s%s", machine->name,
+			     cid_codec(&pin->cid) == CODEC_DAG_CBOR ? "the frame " : "",
+			     end_of(cid_text(&pin->cid).s));
+			blocks_visit_tree(&pin->cid, tell_if_bad, machine);
+		}
+	}
 }
 
 __attribute__((format(printf, 3, 4)))

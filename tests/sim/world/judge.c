@@ -12,6 +12,7 @@
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "tests/sim/world/tally.h"
+#include "util/path.h"
 
 #define PROMISE_AFTER (HOUR + MINUTE)
 #define PROMISE_LASTS (7 * DAY - HOUR)
@@ -30,6 +31,7 @@ struct write {
 	bool is_shared;    /* Another machine has shown it, so it survives without a sync. */
 	bool is_patch;     /* It needs blocks of the write that it has replaced. */
 	bool is_displaced; /* An import of this period may have put it into an earlier version. */
+	unsigned displaced_period;      /* the last period in which that was so, or 0 */
 	const struct machine *importer; /* whose import of this period has to bring it back */
 	bool is_removed;                /* A user who saw it has tried to remove it. */
 	bool was_dropped; /* In any period, a user has tried to replace or remove it. */
@@ -61,8 +63,9 @@ struct machine_facts {
 	bool was_reset;         /* It has lost its pinset in this period, and fetches it again. */
 	unsigned backup_period; /* when its backup was taken */
 	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
-	struct buf versions; /* struct shown: its earlier versions at the end of @versions_period */
-	unsigned versions_period;
+	/* struct shown: NAME~versions and ~versions, as they were at the end of these periods */
+	struct buf versions, history;
+	unsigned versions_period, history_period;
 };
 
 static struct buf writes;
@@ -353,6 +356,9 @@ void judge_note_return(const struct machine *machine)
 			write->is_gone = write->is_awaited = false;
 		}
 	}
+	each_item (struct write, write, &writes)
+		write->is_displaced |=
+		    write->displaced_period >= facts[machine->index].backup_period;
 	judge_note_restore(machine);
 }
 
@@ -370,6 +376,8 @@ void judge_note_import(const struct machine *machine)
 {
 	each_item (struct write, write, &writes) {
 		write->is_displaced |= may_know(machine, write);
+		if (write->is_displaced)
+			write->displaced_period = period;
 		write->importer = NULL;
 	}
 	has_import = true;
@@ -509,10 +517,30 @@ static bool is_in_versions_of(struct machine *reader, const struct write *write)
 	return count_in(&known->versions, write) > 0;
 }
 
+/* Looks into files/~versions, which also has what only the records of @reader keep. */
+static bool is_in_history_of(struct machine *reader, const struct write *write)
+{
+	struct machine_facts *known = &facts[reader->index];
+	struct buf times = BUF_INIT(0);
+
+	if (is_in_versions_of(reader, write))
+		return true;
+	if (known->history_period != period) {
+		known->history_period = period;
+		buf_reset(&known->history);
+		files_list_times(reader, &times);
+	}
+	buf_each_text (time, &times)
+		if (!strstr(time, ".json"))
+			files_read_tree(reader, path_in("~versions", time).s, &known->history);
+	buf_deinit(&times);
+	return count_in(&known->history, write) > 0;
+}
+
 static bool is_in_any_versions(const struct write *write)
 {
 	each_machine (machine)
-		if (is_member(machine) && is_in_versions_of(machine, write))
+		if (is_member(machine) && is_in_history_of(machine, write))
 			return true;
 	return false;
 }
@@ -548,7 +576,7 @@ static bool is_reported_after_reset(const struct write *write)
 {
 	each_machine (machine)
 		if (facts[machine->index].was_reset && is_member(machine) &&
-		    is_in_versions_of(machine, write) && reports_unreturned(machine))
+		    is_in_history_of(machine, write) && reports_unreturned(machine))
 			return true;
 	return false;
 }
@@ -587,10 +615,12 @@ static void check_survival(struct write *write)
 		return;
 	}
 	excuse = excuse_loss(write);
-	if (!excuse)
+	if (!excuse) {
+		losses_tell_write(number_of(write));
 		wrong("write %d, which %s saved as %s, is lost%s", number_of(write),
 		      write->author->name, write->path,
 		      write->importer ? ", although the dump has it" : "");
+	}
 	tally(excuse);
 }
 

@@ -2,9 +2,12 @@
 
 #include <stdio.h>
 
+#include "cluster/replicas/no_copies_self.h"
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/steps.h"
+#include "tests/sim/world/story.h"
 #include "tests/sim/world/system/clocks.h"
 
 /* How well the members have a block, or all blocks that a read needs. */
@@ -19,8 +22,8 @@ struct reach {
 	bool was_held;      /* A holder has had the file, so its author may have dropped the log. */
 };
 
-static struct buf versions;  /* struct cid */
-static struct reach *before; /* for each write, at losses_begin */
+static struct buf versions, self_held; /* struct cid */
+static struct reach *before;           /* for each write, at losses_begin */
 static bool has_destroyed;
 static int64_t last_destruction;
 
@@ -138,9 +141,23 @@ static bool has_held(const struct machine *machine, const struct cid *block)
 	return !peer_is_on_demand(machine) && node_copy(node_of(machine), block)->stored != 0;
 }
 
+/* A machine without copies is the holder of its own version while it reaches no other one. */
+ORIGINAL("no_copies_keep", typeof(no_copies_keep) original_keep);
+
+WRAP("no_copies_keep", int wrapped_keep(struct cluster *cluster, const struct store_txn *txn,
+					uint64_t serial, const struct pin *pin, struct err *e))
+{
+	const int r = original_keep(cluster, txn, serial, pin, e);
+
+	if (r == 1)
+		item_add(&self_held, &pin->cid);
+	return r;
+}
+
 /* ---- destructions ---- */
 
-static void survey_entry(const struct cid *cid, enum safety above, struct reach *reaches)
+static void survey_entry(const struct cid *cid, enum safety above, bool is_held,
+			 struct reach *reaches)
 {
 	const int write = write_in(cid);
 	struct dag_link link;
@@ -152,13 +169,13 @@ static void survey_entry(const struct cid *cid, enum safety above, struct reach 
 		if (safety > reaches[write].safety)
 			reaches[write].safety = safety;
 		each_machine (machine)
-			reaches[write].was_held |= has_held(machine, cid);
+			reaches[write].was_held |= is_held || has_held(machine, cid);
 	}
 	if (write != ENTRY_FOLDER)
 		return;
 	above = weaker(above, safety_of_block(cid));
 	for (struct dag_links links = blocks_links(cid); blocks_next_link(&links, &link, &child);)
-		survey_entry(&child, above, reaches);
+		survey_entry(&child, above, is_held, reaches);
 }
 
 /* Returns a new array with an item for each number of a write. */
@@ -169,7 +186,9 @@ static struct reach *survey(void)
 	each_machine (machine)
 		node_mark_pinned(node_of(machine));
 	each_item (const struct cid, root, &versions)
-		survey_entry(root, PROTECTED, reaches);
+		survey_entry(root, PROTECTED, false, reaches);
+	each_item (const struct cid, root, &self_held)
+		survey_entry(root, PROTECTED, true, reaches);
 	return reaches;
 }
 
@@ -299,5 +318,26 @@ void losses_list_unreadable(const struct top *top, struct buf *ret)
 	each_item (const struct shown, entry, &all)
 		if (entry->access != ENTRY_READABLE)
 			item_add(ret, entry);
+	buf_deinit(&all);
+}
+
+void losses_tell_write(int write)
+{
+	struct buf all = BUF_INIT(0);
+
+	each_item (const struct cid, root, &versions) {
+		buf_reset(&all);
+		list_entries(root, "", NULL, &all);
+		each_item (const struct shown, entry, &all) {
+			struct cid block;
+
+			if (entry->write != write || !*entry->path)
+				continue;
+			block = blocks_find_path(root, entry->path + 1);
+			tell("write %d is the block %s at %s%s%s", write,
+			     copies_block_text(&block).s, copies_block_text(root).s, entry->path,
+			     entry->access == ENTRY_READABLE ? "" : " (unreadable)");
+		}
+	}
 	buf_deinit(&all);
 }

@@ -52,6 +52,9 @@ bool losses_has_hole(const struct cid *root);
  * is gone. Returns false if there is none. */
 bool losses_find_healable(const struct machine *machine, const struct cid *root, struct cid *ret);
 
+/* Tells which versions have @write, and the name of its first block. */
+void losses_tell_write(int write);
+
 /* Appends a struct shown to @ret for each file and folder of @top that a gone block makes
  * unreadable. */
 void losses_list_unreadable(const struct top *top, struct buf *ret);

@@ -364,6 +364,8 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 	each_item (const struct shown, entry, tree) {
 		const bool is_lenient = is_exempt(place_of(entry->path).top);
 
+		if (entry->access >= ENTRY_BEHIND_HOLE) /* No user can see this name. */
+			continue;
 		tally(is_lenient ? NAME_LENIENT : RULE_NAME);
 		if (entry->write != ENTRY_FOLDER)
 			check_file(entry, follows);

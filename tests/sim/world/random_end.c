@@ -68,14 +68,17 @@ static void look_back_after_six_days(void)
 static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
+	static struct buf problems;
 	struct cid garbage;
 
 	cid_of_block(CODEC_RAW, text, sizeof(text), &garbage);
 	need(node_store(node_of(machine), &garbage, text, sizeof(text)));
 	wait_for(MILLISECOND);
 	collect_through_peer(machine);
+	files_check_health(machine, &problems);
 	if (node_block(node_of(machine), &garbage))
-		wrong("the collection of %s frees nothing", machine->name);
+		wrong("the collection of %s frees nothing:\n%s", machine->name,
+		      (char *)problems.data);
 }
 
 static void expect_work_to_go_on(void)

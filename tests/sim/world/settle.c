@@ -8,7 +8,6 @@
 #include "cluster/safety/complete.h"
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
-#include "tests/sim/world/details.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/losses.h"
@@ -41,6 +40,7 @@ static struct buf unreadable; /* struct shown: the entries of agreed_tops that n
 
 /* Why the members do not agree yet, as the end of a sentence. */
 static struct err obstacle;
+static bool is_unstored; /* The obstacle is a change that is not stored. */
 
 /* ---- agreement ---- */
 
@@ -84,7 +84,8 @@ static int list_finished(struct machine *machine, struct buf *ret)
 		if (strchr(top->name, '~') && !places_may_keep_suffix(top->name))
 			return err_set(&obstacle, -EAGAIN, "%s still shows %s", machine->name,
 				       top->name);
-		if (*top->unstored || !cid_defined(&top->version))
+		is_unstored = *top->unstored || !cid_defined(&top->version);
+		if (is_unstored)
 			return err_set(&obstacle, -EAGAIN, "%s has not stored %s: %s",
 				       machine->name, top->name, top->unstored);
 		if (!has_copy(machine, &top->version) && should_hold(machine, &top->version))
@@ -171,6 +172,19 @@ static void verify_if_asked(struct machine *machine)
 		verify_repository(machine);
 }
 
+/* A folder with a chosen number of copies gets other holders only on request. */
+static void repin_if_asked(void)
+{
+	each_machine (machine) {
+		if (is_member(machine) && files_has_problem(machine, PROBLEM_TOO_FEW_COPIES)) {
+			tell("%s writes to peers/repin", machine->name);
+			if (files_request(machine, cluster_request_new(CLUSTER_REPIN)) < 0)
+				tell("  that fails: %s", files_error());
+			return;
+		}
+	}
+}
+
 /* If every member has lost its pinset, or never had it, a user does what health/problems says. */
 static void begin_anew_if_all_wait(void)
 {
@@ -212,16 +226,35 @@ static _Noreturn void give_up(const char *expectation)
 			tell("health/problems of %s says:\n%s", machine->name,
 			     (char *)problems.data);
 	}
-	details_of_kubos();
+	if (judge_find_hidden(&agreed_tree) != NO_WRITE)
+		losses_tell_write(judge_find_hidden(&agreed_tree));
 	wrong("%s: %s", expectation, reason.msg);
 }
 
-/* Returns whether a present version has a hole for which pinfs may wait for a week. */
+/* Returns whether a present version or a change has a hole for which pinfs may wait for a week. */
 static bool may_await_loss(void)
 {
 	const enum head_holes holes = losses_look_at_heads();
 
-	return holes == HEAD_LACKS_ROOT || (holes == HEAD_LACKS_BLOCK && is_dead_machine_awaited());
+	if (holes == HEAD_LACKS_ROOT)
+		return true;
+	return is_dead_machine_awaited() &&
+	       (holes == HEAD_LACKS_BLOCK || (is_unstored && losses_had_hole()));
+}
+
+/* Returns 0 unless a folder that can be read is allocated only to a dead machine. */
+static int check_held(void)
+{
+	each_item (const struct top, top, &agreed_tops) {
+		bool is_held = !is_dead_machine_awaited() || losses_is_gone(&top->version);
+
+		each_machine (machine)
+			is_held =
+			    is_held || (is_member(machine) && should_hold(machine, &top->version));
+		if (!is_held)
+			return err_set(&obstacle, -EAGAIN, "no survivor holds %s", top->name);
+	}
+	return 0;
 }
 
 /* Returns 0 if the members have brought back what a hole hides, and otherwise -EAGAIN. */
@@ -257,6 +290,7 @@ void settle(void)
 			each_machine (machine)
 				verify_if_asked(machine);
 			begin_anew_if_all_wait();
+			repin_if_asked();
 		}
 		if (may_await_loss() && !has_slept && time_running() > began + LOSS_PATIENCE) {
 			sleep_for(8 * DAY);
@@ -268,7 +302,7 @@ void settle(void)
 		if (compare_versions() < 0)
 			quiet_since = time_running();
 	} while (time_running() < quiet_since + QUIET_TIME || check_healed() < 0 ||
-		 compare_trees() < 0 || check_salvaged() < 0);
+		 check_held() < 0 || compare_trees() < 0 || check_salvaged() < 0);
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
 	judge_agreement(&agreed_tree, any_member());

@@ -417,6 +417,8 @@ void import_pins(struct machine *machine)
 {
 	int r;
 
+	if (dump.len == 0) /* pinfs refuses an empty dump. */
+		return;
 	tell("%s copies the dump to state/import", machine->name);
 	r = files_import(machine, &dump);
 	if (succeeds(machine, r) ||

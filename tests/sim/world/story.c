@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tests/sim/world/details.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/disk.h"
@@ -56,6 +57,7 @@ void wrong(const char *format, ...)
 {
 	va_list values;
 
+	details_of_kubos();
 	tell("the run ends");
 	fputs("WRONG: ", stdout);
 	va_start(values, format);
