@@ -58,6 +58,7 @@ static enum counter find_cause(const struct machine *machine, int error)
 	switch (-error) {
 	case ENOSPC:
 	case EDQUOT:
+	case EREMOTEIO: /* Kubo refuses a request only for lack of space. */
 		return machine->is_disk_full || had_full_disk_within(RECOVERY_TIME)
 			   ? FAILED_FULL_DISK
 			   : COUNTER_NONE;

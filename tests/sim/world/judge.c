@@ -61,6 +61,8 @@ struct machine_facts {
 	int64_t synced;         /* the time of its user's last fsync */
 	int64_t offline_since;  /* since when it has had no link at all, or 0 */
 	bool was_reset;         /* It has lost its pinset in this period, and fetches it again. */
+	unsigned reset_period;  /* the last period in which it was reset, or 0 */
+	int64_t reset_time;     /* the time_passed of its first reset in that period */
 	unsigned backup_period; /* when its backup was taken */
 	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
 	/* struct shown: NAME~versions and ~versions, as they were at the end of these periods */
@@ -359,6 +361,8 @@ void judge_note_return(const struct machine *machine)
 	each_item (struct write, write, &writes)
 		write->is_displaced |=
 		    write->displaced_period >= facts[machine->index].backup_period;
+	facts[machine->index].was_reset =
+	    facts[machine->index].reset_period == facts[machine->index].backup_period;
 	judge_note_restore(machine);
 }
 
@@ -397,7 +401,13 @@ void judge_note_imported(const struct machine *machine, const struct shown *file
 /* Like a dead disk, a reset undoes the changes that no other machine has received. */
 void judge_note_reset(const struct machine *machine)
 {
-	facts[machine->index].was_reset = was_any_reset = true;
+	struct machine_facts *known = &facts[machine->index];
+
+	if (known->reset_period != period)
+		known->reset_time = time_passed();
+	known->reset_period = period;
+	known->was_reset = was_any_reset = true;
+	note_folder_change();
 	judge_note_dead_disk(machine);
 	places_recall_renames();
 }
@@ -571,12 +581,14 @@ static bool reports_unreturned(struct machine *machine)
 	return true;
 }
 
-/* Returns whether a machine that was reset has @write in a record, and reports that. */
+/* Returns whether a machine that was reset has @write in a record, and reports that, or whether the
+ * week of that record is over. */
 static bool is_reported_after_reset(const struct write *write)
 {
 	each_machine (machine)
 		if (facts[machine->index].was_reset && is_member(machine) &&
-		    is_in_history_of(machine, write) && reports_unreturned(machine))
+		    (time_passed() > facts[machine->index].reset_time + PROMISE_LASTS ||
+		     (is_in_history_of(machine, write) && reports_unreturned(machine))))
 			return true;
 	return false;
 }
@@ -597,7 +609,7 @@ static enum counter excuse_loss(struct write *write)
 	if (write->is_displaced && !write->importer &&
 	    (age > HOUR || has_full_disk || !peers_keep_records() || is_in_any_versions(write)))
 		return LOST_BY_IMPORT;
-	if (has_reset() && (age > PROMISE_LASTS || is_reported_after_reset(write)))
+	if (is_reported_after_reset(write))
 		return LOST_BY_RESET;
 	return COUNTER_NONE;
 }

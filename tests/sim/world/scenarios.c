@@ -660,6 +660,34 @@ static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void
 	settle();
 }
 
+/* ---- resets ---- */
+
+static void a_reset_keeps_a_change_that_no_holder_has_yet(void)
+{
+	share_a_folder(2);
+	unplug(bob);
+	collect_slowly(bob, MINUTE);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	reset_state(bob);
+	wait_for(2 * MINUTE);
+	settle();
+}
+
+static void a_reset_keeps_the_offline_change_of_a_machine_without_copies(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	look(bob, "trip/plan.txt");
+	unplug(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(MINUTE);
+	reset_state(bob);
+	wait_for(MINUTE);
+	settle();
+}
+
 const struct scenario scenarios[] = {
 	SCENARIO(changes_of_different_files_are_merged),
 	SCENARIO(two_machines_that_keep_adding_files_get_one_folder_with_all_of_them),
@@ -701,5 +729,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_machine_that_leaves_during_a_merge_shows_its_own_edits),
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
 	SCENARIO(text_files_are_no_database_because_of_their_names),
+	KNOWN_FAULT(a_reset_keeps_a_change_that_no_holder_has_yet, "is lost"),
+	KNOWN_FAULT(a_reset_keeps_the_offline_change_of_a_machine_without_copies, "is lost"),
 	{ NULL },
 };
