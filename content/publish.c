@@ -342,6 +342,18 @@ static enum name_use use_of_name(void *arg, const char *name, const struct cid *
 	return name_use(((struct publisher *)arg)->content, name, cid);
 }
 
+static uint64_t pinset_generation(void *arg)
+{
+	struct store_txn *txn;
+	uint64_t generation;
+
+	if (store_read(((struct publisher *)arg)->content->store, &txn) < 0)
+		return 0;
+	generation = store_info(txn)->generation;
+	store_read_end(txn);
+	return generation + 1;
+}
+
 static bool is_made_pin(void *arg, const struct cid *cid)
 {
 	return name_is_made_pin(((struct publisher *)arg)->content, cid);
@@ -511,6 +523,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .sync_log = sync_log,
 				    .release_hold = release_hold,
 				    .name_use = use_of_name,
+				    .pinset_generation = pinset_generation,
 				    .list_heads = list_heads,
 				    .expire_name = expire_name,
 				    .follow_rename = follow_rename,

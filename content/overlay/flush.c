@@ -157,7 +157,7 @@ static int flush_name(struct overlay *overlay, struct change *change, const stru
 	redo_begin(&overlay->log);
 	name_drop_saved_blocks(overlay, &state);
 	state.stored = state.version_seq;
-	state.version_seq = state.version_blocks = 0;
+	state.version_seq = state.version_blocks = state.generation = 0;
 	state.version.len = state.source.len = 0;
 	state.pinned = state.was_earlier = false;
 	state.safe_s = state.version_s;

@@ -59,6 +59,7 @@ enum {
 	NAME_SOURCE,
 	NAME_MOVED_ROOT,
 	NAME_ABANDONED,
+	NAME_GENERATION,
 	NAME_FIELDS,
 };
 
@@ -164,6 +165,7 @@ int name_state_encode(const struct name_state *state, struct buf *out)
 	put_cid(&writer, NAME_SOURCE, &state->source);
 	put_number(&writer, NAME_MOVED_ROOT, state->moved_root);
 	put_number(&writer, NAME_ABANDONED, state->abandoned);
+	put_number(&writer, NAME_GENERATION, state->generation);
 	return pb_end(&writer);
 }
 
@@ -363,6 +365,7 @@ void name_state_of(const struct item *item, struct name_state *ret)
 	get_cid(&fields[NAME_SOURCE], &ret->source);
 	ret->moved_root = fields[NAME_MOVED_ROOT].value;
 	ret->abandoned = fields[NAME_ABANDONED].value;
+	ret->generation = fields[NAME_GENERATION].value;
 }
 
 /* ---- finding items in a map ---- */

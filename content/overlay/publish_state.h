@@ -54,6 +54,8 @@ enum publish_event {
 	/* Another name has taken the CID of the version, or its pin was removed while the name had
 	 * further changes. */
 	PUBLISH_PIN_LOST,
+	/* The pin has vanished with the whole pinset, as in a reset. */
+	PUBLISH_PINSET_LOST,
 	/* Kubo has lost a hold, or the holds ended with an earlier process. */
 	PUBLISH_HOLD_LOST,
 	/* A build could not read the blocks of the previous version, which it has to stamp. */
@@ -64,7 +66,7 @@ enum publish_event {
 };
 
 /* The number of rows in the table of transitions. */
-#define PUBLISH_STATE_ROWS 15
+#define PUBLISH_STATE_ROWS 16
 
 /* Returns the index of the row that handles @event in @state, or -1 if the table has none. */
 int publish_state_row(enum publish_event event, struct publish_state state);

@@ -396,6 +396,7 @@ static int note_pinned(struct overlay *overlay, struct change *change, const str
 	change_read_state(overlay, change, &state);
 	cid_copy(&state.base, &state.version);
 	state.pinned = true;
+	state.generation = io->pinset_generation(io->arg);
 	state.ended = state.ended > state.version_seq ? state.ended : 0;
 	if (state.version_s > state.first_s)
 		state.first_s = state.version_s;
@@ -518,6 +519,21 @@ static bool is_safely_merged(struct overlay *overlay, struct change *change,
 	return r == 1 && !change_is_dirty(change);
 }
 
+/* A version that has vanished with the whole pinset was not removed by a user. Its changes are
+ * unstored, and survive a reset like all others. */
+static int request_pin_again(struct overlay *overlay, struct change *change)
+{
+	struct name_state state;
+	int r;
+
+	change_read_state(overlay, change, &state);
+	state.pinned = state.was_earlier = false;
+	r = change_commit(overlay, change, &state);
+	if (r == 0)
+		publish_state_move(PUBLISH_PINSET_LOST, &change->publish);
+	return r;
+}
+
 /* Flushes the version if it is safe. */
 static int check_version(struct overlay *overlay, struct change *change,
 			 const struct version_io *io)
@@ -534,11 +550,16 @@ static int check_version(struct overlay *overlay, struct change *change,
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
 	safe = rule_out_own_holes(change, io, safe);
-	use = io->name_use(io->arg, change->name, &state.version);
-	/* Another peer may have pinned the same CID under another name at the same time. But if the
-	 * pin is still the one that this peer has made, a user has only renamed it. */
 	if (change_needs_rebuild(change))
 		return 0;
+	use = io->name_use(io->arg, change->name, &state.version);
+	if (use == NAME_LACKS && state.generation &&
+	    state.generation != io->pinset_generation(io->arg)) {
+		r = request_pin_again(overlay, change);
+		return r < 0 ? r : check_next_hold(change, io);
+	}
+	/* Another peer may have pinned the same CID under another name at the same time. But if the
+	 * pin is still the one that this peer has made, a user has only renamed it. */
 	if (is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version))
 		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 	/* A removed pin protects no blocks, so later changes must not be built on its content. */

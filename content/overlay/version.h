@@ -168,6 +168,10 @@ struct version_io {
 	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
 
+	/* Returns a number that changes when the whole pinset is replaced, or 0 if it is unknown.
+	 */
+	uint64_t (*pinset_generation)(void *arg);
+
 	/* Appends a struct cid for each present version that is related to @vector, and then for
 	 * the version that the name of @vector shows. Returns -EAGAIN if they are not known yet. */
 	int (*list_heads)(void *arg, const struct version_vector *vector, struct buf *ret);

@@ -120,6 +120,7 @@ struct osim {
 	bool is_fetching;      /* The versions of the other peer have not arrived yet. */
 	enum block_fate fate;  /* what the members say about a missing block */
 	bool accepts_holes;    /* A version that has its root is usable. */
+	uint64_t resets;       /* how often the pinset was emptied */
 	bool has_model;
 	bool wants_stamps;
 	bool moves_names; /* most calls move one of a few files between top-level names */
@@ -168,6 +169,7 @@ void osim_collect_garbage(void);
 /* Callbacks of struct version_io. All present pins count as heads. */
 enum block_fate osim_ask_for_block(void *arg, const struct cid *cid);
 int osim_list_heads(void *arg, const struct version_vector *vector, struct buf *ret);
+uint64_t osim_pinset_generation(void *arg);
 void osim_expire_name(void *arg, uint64_t folder, const char *name);
 
 void osim_set_time(struct overlay *overlay);

@@ -228,6 +228,7 @@ void osim_cluster_clear(void)
 	n_pins = 0;
 	n_got = n_put = n_pinned = 0;
 	osim.fate = FATE_OPEN;
+	osim.resets++;
 	osim.accepts_holes = false;
 }
 
@@ -764,6 +765,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .sync_log = sync_log,
 					  .release_hold = release_hold,
 					  .name_use = name_use,
+					  .pinset_generation = osim_pinset_generation,
 					  .is_own_pin = is_own_pin,
 					  .is_made_pin = is_own_pin,
 					  .host = attempt.actors.host,

@@ -96,6 +96,11 @@ int osim_list_heads(void *arg, const struct version_vector *vector, struct buf *
 	return 0;
 }
 
+uint64_t osim_pinset_generation(void *arg)
+{
+	return osim.resets + 1;
+}
+
 void osim_expire_name(void *arg, uint64_t folder, const char *name)
 {
 }

@@ -689,6 +689,17 @@ static void a_build_that_misses_a_block_of_the_pending_version_begins_from_the_b
 	end();
 }
 
+static void a_version_that_is_not_safe_is_pinned_again_after_a_reset(void **state)
+{
+	begin(1);
+	osim.has_model = false;
+	attempt_further_version(make_folder("site"), 100, 0);
+	osim_cluster_clear();
+	osim_settle(&osim.here);
+	assert_readable("file");
+	end();
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -752,6 +763,7 @@ int main(void)
 		    a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again),
 		cmocka_unit_test(
 		    a_build_that_misses_a_block_of_the_pending_version_begins_from_the_base),
+		cmocka_unit_test(a_version_that_is_not_safe_is_pinned_again_after_a_reset),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(content_that_moves_between_names_is_not_lost),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),

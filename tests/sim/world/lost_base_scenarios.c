@@ -184,6 +184,22 @@ static void changes_in_a_restored_log_keep_their_time_and_later_ones_get_their_o
 	expect_file("trip/plan.txt", plan);
 }
 
+static void a_reset_keeps_the_changes_that_no_holder_has_copied(void)
+{
+	int hotel;
+
+	share_with_a_laptop();
+	hotel = save(bob, "trip/hotel.txt");
+	block_kubo(bob);
+	wait_for(STORE_TIME);
+	unplug(bob);
+	reset_state(bob);
+	wait_for(MINUTE);
+	collect_garbage(bob);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+}
+
 const struct scenario lost_base_scenarios[] = {
 	SCENARIO(changes_whose_base_has_expired_move_onto_the_present_version),
 	SCENARIO(changes_whose_base_has_expired_follow_a_rename_of_their_folder),
@@ -194,5 +210,6 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(changes_in_a_subfolder_whose_block_is_lost_are_stored_beside_it),
 	SCENARIO(a_removed_file_stays_removed_if_its_author_loses_an_uncopied_version),
 	SCENARIO(changes_in_a_restored_log_keep_their_time_and_later_ones_get_their_own),
+	SCENARIO(a_reset_keeps_the_changes_that_no_holder_has_copied),
 	{ NULL },
 };
