@@ -161,6 +161,8 @@ static void link_to_base(struct overlay *overlay, const struct inode *folder, ui
 static void empty_base(struct overlay *overlay, struct inode *folder)
 {
 	folder->base = folder->built = (struct base){ .seq = 0 };
+	if (!S_ISDIR(folder->attr.mode))
+		folder->attr = (struct attr){ .mode = S_IFDIR | 0755, .mtime_ns = overlay->now_ns };
 	folder->attr.provisional = folder->attr.untimed = false;
 	folder->changed = redo_next(&overlay->log);
 }
@@ -387,6 +389,16 @@ static void plan_empty_folders(struct carry *carry)
 	}
 }
 
+/* Content that was only moved gets a folder around it, whatever its type is. */
+static bool can_be_folder(const struct carry *carry, const struct inode *root)
+{
+	const struct node *node =
+	    carry->has_lock ? node_find(&carry->job->overlay->nodes, root->number) : NULL;
+
+	return S_ISDIR(root->attr.mode) ||
+	       (!root->changed && !root->draft.since_ns && !(node && node->opens > 0));
+}
+
 /* Returns 1 if the target can be the base of the top-level name, 0 if not, or -errno. */
 static int plan_root(struct carry *carry)
 {
@@ -405,7 +417,7 @@ static int plan_root(struct carry *carry)
 			       .is_compared = true };
 	r = build_link(&carry->job->build, &target->cid, 0, &step->theirs.link);
 	if (r < 0 || !is_present(&step->theirs))
-		return r < 0 ? r : S_ISDIR(root.attr.mode);
+		return r < 0 ? r : can_be_folder(carry, &root);
 	if (!is_open_folder(&root))
 		return !root.draft.since_ns &&
 		       (!root.changed || links_to(&step->theirs, &root.built));
@@ -520,7 +532,7 @@ static int add_step(struct carry *carry, const struct visit *visit, const struct
 		drop_inode(overlay, &inode);
 		return 0;
 	}
-	if (inode.parent == OVERLAY_ROOT && carry->order->links_base && S_ISDIR(inode.attr.mode) &&
+	if (inode.parent == OVERLAY_ROOT && carry->order->links_base &&
 	    (is_open_folder(&inode) || !is_present(&step->theirs))) {
 		struct inode hole;
 

@@ -534,6 +534,25 @@ static int request_pin_again(struct overlay *overlay, struct change *change)
 	return r;
 }
 
+/* Returns whether the version is a pin that was only moved, and whose root is lost. No holder can
+ * ever copy it, but the log has nothing of it either. */
+static bool is_moved_loss(struct overlay *overlay, struct change *change,
+			  const struct version_io *io, const struct cid *version)
+{
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
+	enum block_fate fate;
+	struct inode root;
+
+	if (!top || !inode_find(overlay->log.map, ITEM_INODE, entry_of(top).child, &root) ||
+	    !cid_equal(&root.base.cid, version) || !change_has_blocks(change) ||
+	    count_holds(change) > 0)
+		return false;
+	io->unlock(io->arg);
+	fate = io->ask_for_block(io->arg, version);
+	io->lock(io->arg);
+	return fate == FATE_LOST;
+}
+
 /* Flushes the version if it is safe. */
 static int check_version(struct overlay *overlay, struct change *change,
 			 const struct version_io *io)
@@ -549,6 +568,8 @@ static int check_version(struct overlay *overlay, struct change *change,
 	io->unlock(io->arg);
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
+	if (safe == -EIO && is_moved_loss(overlay, change, io, &state.version))
+		safe = 1;
 	safe = rule_out_own_holes(change, io, safe);
 	if (change_needs_rebuild(change))
 		return 0;

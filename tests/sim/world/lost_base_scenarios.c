@@ -114,6 +114,7 @@ static void a_holder_can_rename_a_folder_that_expires_before_it_is_fetched(void)
 	wait_for(STORE_TIME);
 	unplug(bob);
 	rename_folder(bob, "photos", "pictures");
+	stop(bob);
 	photo = save(alice, "photos/1.jpg");
 	wait_for(STORE_TIME);
 	sleep_for(40 * DAY);
@@ -184,6 +185,50 @@ static void changes_in_a_restored_log_keep_their_time_and_later_ones_get_their_o
 	expect_file("trip/plan.txt", plan);
 }
 
+static void lose_the_root(void)
+{
+	const struct cid root = block_of(alice, "trip");
+
+	kill_pinfs(alice);
+	destroy_block(&root);
+	start(alice);
+	notice_damage();
+}
+
+/* On a machine that is alone, the pin has no stamps, and keeps its CID. */
+static void rename_a_lost_root(unsigned n_machines)
+{
+	share_a_folder(n_machines);
+	lose_the_root();
+	wait_for(5 * MINUTE);
+	rename_folder(alice, "trip", "summer");
+	wait_for(5 * MINUTE);
+	if (!sync_folder(alice, "summer", MINUTE))
+		wrong("the rename is not stored");
+}
+
+static void a_pin_whose_root_is_lost_can_be_renamed(void)
+{
+	rename_a_lost_root(1);
+}
+
+static void a_shared_folder_whose_root_is_lost_can_be_renamed(void)
+{
+	rename_a_lost_root(2);
+}
+
+static void the_only_survivor_stores_its_changes_of_a_lost_root(void)
+{
+	int hotel;
+
+	share_a_folder(2);
+	destroy_machine(bob);
+	hotel = save(alice, "trip/hotel.txt");
+	lose_the_root();
+	settle();
+	expect_readable(hotel);
+}
+
 static void a_reset_keeps_the_changes_that_no_holder_has_copied(void)
 {
 	int hotel;
@@ -211,5 +256,8 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(a_removed_file_stays_removed_if_its_author_loses_an_uncopied_version),
 	SCENARIO(changes_in_a_restored_log_keep_their_time_and_later_ones_get_their_own),
 	SCENARIO(a_reset_keeps_the_changes_that_no_holder_has_copied),
+	SCENARIO(a_pin_whose_root_is_lost_can_be_renamed),
+	SCENARIO(a_shared_folder_whose_root_is_lost_can_be_renamed),
+	SCENARIO(the_only_survivor_stores_its_changes_of_a_lost_root),
 	{ NULL },
 };
