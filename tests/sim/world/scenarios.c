@@ -729,7 +729,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_machine_that_leaves_during_a_merge_shows_its_own_edits),
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
 	SCENARIO(text_files_are_no_database_because_of_their_names),
-	KNOWN_FAULT(a_reset_keeps_a_change_that_no_holder_has_yet, "is lost"),
+	SCENARIO(a_reset_keeps_a_change_that_no_holder_has_yet),
 	KNOWN_FAULT(a_reset_keeps_the_offline_change_of_a_machine_without_copies, "is lost"),
 	{ NULL },
 };
