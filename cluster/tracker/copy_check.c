@@ -148,7 +148,7 @@ static bool needs_root_pin(const struct copy_check *check)
 static bool needs_fresh_base(const struct copy_check *check)
 {
 	return check->result.n_bad == 0 && check->base.is_partial &&
-	       verified_is_overtaken(check->tracker, check->base.checked);
+	       verified_is_old(check->tracker, &check->base);
 }
 
 /* Continues after a walk that has reached its end, with or without bad blocks. */

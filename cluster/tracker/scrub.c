@@ -339,7 +339,7 @@ static enum search consider_version(struct tracker *tracker, const struct store_
 	if (is_done(tracker, &record) || (keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET))
 		return SEARCH_GOES_ON;
 	/* A user may have cleaned up Kubo after a reset, which leaves records, but no unpins. */
-	if (list == KEEP_LIST_RECORDS && !records_of_cid(txn, cid).is_postponed)
+	if (list == KEEP_LIST_RECORDS && record.is_gone && !records_of_cid(txn, cid).is_postponed)
 		return SEARCH_GOES_ON;
 	if (recheck_must_wait(tracker, cid))
 		return SEARCH_WAITS;

@@ -89,10 +89,19 @@ bool verified_is_overtaken(const struct tracker *tracker, struct check_time time
 	return time.scrub_ns != tracker->scrub.state.began_ns;
 }
 
+/* Returns the start of the last scrub, or 0 if the clock was set back to before it. */
+static int64_t scrub_began_ns(const struct tracker *tracker)
+{
+	const int64_t began_ns = tracker->scrub.state.began_ns;
+
+	return began_ns <= clock_now_ns() ? began_ns : 0;
+}
+
 bool verified_has_survey(const struct tracker *tracker, const struct store_txn *txn,
 			 const struct partial_copy *copy)
 {
-	return holes_are_current(txn, copy) && !verified_is_overtaken(tracker, copy->checked);
+	return holes_are_current(txn, copy) && !verified_is_overtaken(tracker, copy->checked) &&
+	       copy->checked.ns >= scrub_began_ns(tracker);
 }
 
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time)
@@ -405,12 +414,14 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 	ret->cid.len = 0;
 	ret->checked = verified_time(tracker, 0);
 	ret->is_partial = false;
+	if (partial_read(txn, &pin->cid, &copy) && copy.is_surveyed &&
+	    since_ns < scrub_began_ns(tracker))
+		since_ns = scrub_began_ns(tracker); /* The attempt does the work of the scrub. */
 	note_damage(txn, &pin->cid, &since_ns);
 	if (has_update) /* After a rename, that version has another name. */
 		note_damage(txn, update, &since_ns);
 	if (pin->max_depth == PIN_DEPTH_DIRECT ||
-	    (partial_read(txn, &pin->cid, &copy) &&
-	     try_base(tracker, txn, pin, &pin->cid, false, since_ns, ret)) ||
+	    (copy.is_surveyed && try_base(tracker, txn, pin, &pin->cid, false, since_ns, ret)) ||
 	    (neighbour && cid_defined(neighbour) &&
 	     try_base(tracker, txn, pin, neighbour, false, since_ns, ret)))
 		return;
@@ -444,7 +455,6 @@ bool verified_is_stale(const struct store_txn *txn, const struct walk_base *base
 
 bool verified_is_old(const struct tracker *tracker, const struct walk_base *base)
 {
-	return cid_defined(&base->cid) && !base->is_partial &&
-	       (base->checked.ns < tracker->scrub.state.began_ns ||
-		verified_is_overtaken(tracker, base->checked));
+	return cid_defined(&base->cid) && (base->checked.ns < scrub_began_ns(tracker) ||
+					   verified_is_overtaken(tracker, base->checked));
 }

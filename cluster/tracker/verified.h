@@ -97,5 +97,5 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 /* Returns whether damage was found in @base after its choice. Any thread may call it. */
 bool verified_is_stale(const struct store_txn *txn, const struct walk_base *base);
 
-/* Returns whether there is a whole @base, and its check is from before the last scrub. */
+/* Returns whether there is a @base, and its check is from before the last scrub. */
 bool verified_is_old(const struct tracker *tracker, const struct walk_base *base);
