@@ -50,7 +50,7 @@ struct verdicts {
 	bool is_idle; /* The store has no partial copy. */
 	bool is_running;
 	bool has_cause; /* Something has changed since the last hearing began. */
-	bool has_news;  /* The members are to ask this peer again. */
+	bool has_news;  /* This peer's own holes have changed since then. */
 	struct backoff pause, retry;
 	int64_t rest_until_ms, accepted_rest_until_ms;
 	int64_t deadline_ms;   /* A hearing is due then despite the pause, unless this is 0. */
@@ -63,6 +63,9 @@ struct verdicts {
 
 	/* The further fields belong to the running hearing. */
 	struct hearing hearing;
+	/* The members are to ask this peer again. Their own news is no reason for that, or the
+	 * hearings would cause each other without end. */
+	bool sends_news;
 	int status;
 	struct buf peers;          /* struct peerid: the members that are still asked */
 	struct cid_run page, rest; /* the CIDs of the running step, and of the further ones */
@@ -252,10 +255,10 @@ static void publish_results(struct verdicts *verdicts)
 	pthread_mutex_unlock(&cluster->lock);
 	hearing->summaries = old;
 	move_set(&verdicts->known, &hearing->holes);
-	for (size_t i = 0; verdicts->has_news && (witness = witness_at(verdicts, i)); i++)
+	for (size_t i = 0; verdicts->sends_news && (witness = witness_at(verdicts, i)); i++)
 		if (witness->has_method)
 			supply_send_news(cluster, &witness->peer);
-	verdicts->has_news &= verdicts->has_cause;
+	verdicts->sends_news = false;
 }
 
 static void end_hearing(struct verdicts *verdicts, int status)
@@ -355,7 +358,7 @@ static void on_decided(uv_work_t *work, int status)
 		on_stored(&verdicts->batch, verdicts->status);
 		return;
 	}
-	verdicts->has_news = true;
+	verdicts->sends_news = true;
 	pace_note_work(verdicts->cluster->opt.pace);
 	tracker_submit(verdicts->cluster->tracker, &verdicts->batch);
 }
@@ -467,7 +470,8 @@ static void begin_hearing(struct verdicts *verdicts)
 
 	if (verdicts->has_cause)
 		verdicts->pause = (struct backoff){ 0 };
-	verdicts->has_cause = false;
+	verdicts->sends_news |= verdicts->has_news;
+	verdicts->has_cause = verdicts->has_news = false;
 	verdicts->deadline_ms = 0;
 	verdicts->is_running = true;
 	verdicts->hearing.tracker = cluster->tracker;

@@ -1,6 +1,7 @@
 /* Scenarios in which the members find out that none of them has a block. */
 #include <string.h>
 
+#include "cluster/context/context.h"
 #include "cluster/pins/verdicts.h"
 #include "cluster/tracker/tracker.h"
 #include "daemon/daemon_internal.h"
@@ -9,7 +10,9 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/network.h"
 #include "tests/sim/world/system/replace.h"
+#include "util/container.h"
 
 static void files_are_still_copied_after_a_machine_has_died_during_a_transfer(void)
 {
@@ -239,6 +242,56 @@ static void a_block_that_returns_to_one_holder_heals_the_others_at_once(void)
 	expect_verdict(15 * SECOND, bob, leaf, NO_HOLE);
 }
 
+static unsigned count_kubo_commands(struct machine *machine, int64_t duration)
+{
+	const uint64_t before = node_of(machine)->n_commands;
+
+	wait_for(duration);
+	return (unsigned)(node_of(machine)->n_commands - before);
+}
+
+struct hole_note {
+	struct mbox_msg msg;
+	struct cluster *cluster;
+};
+
+static void on_hole_note(struct mbox_msg *msg)
+{
+	verdicts_note_holes(container_of(msg, struct hole_note, msg)->cluster);
+}
+
+/* Reports changed holes, as the tracker does. */
+static int note_holes(struct daemon *daemon, void *arg)
+{
+	struct hole_note *note = arg;
+
+	*note = (struct hole_note){ .msg.fn = on_hole_note, .cluster = daemon->cluster };
+	mbox_post(daemon->cluster->opt.mbox, &note->msg);
+	return 0;
+}
+
+/* On a slow network, the news of one member arrives during the hearings of the others. */
+static void members_with_the_same_hole_stop_asking_each_other(void)
+{
+	struct machine *const members[] = { alice, bob, carol, dave };
+	struct hole_note note;
+	unsigned n_before, n;
+
+	share_a_folder(4);
+	lose_a_leaf();
+	wait_for(3 * MINUTE);
+	n_before = count_kubo_commands(alice, MINUTE);
+	network_set_delay(SECOND * 9 / 10);
+	for (unsigned i = 0; i < 8; i++) {
+		peer_call(members[i % 4], note_holes, &note);
+		wait_for(2 * SECOND);
+	}
+	wait_for(3 * MINUTE);
+	n = count_kubo_commands(alice, MINUTE);
+	if (n > n_before + 30)
+		wrong("the Kubo of alice gets %u commands a minute instead of %u", n, n_before);
+}
+
 /* ---- letting go ---- */
 
 static void sync_waits_until_the_holder_has_each_hole_that_the_author_has(void)
@@ -312,6 +365,7 @@ const struct scenario hole_scenarios[] = {
 	SCENARIO(a_member_without_its_kubo_denies_nothing),
 	SCENARIO(an_edit_on_top_of_half_an_upload_is_safe_and_is_copied),
 	SCENARIO(a_block_that_returns_to_one_holder_heals_the_others_at_once),
+	SCENARIO(members_with_the_same_hole_stop_asking_each_other),
 	SCENARIO(sync_waits_until_the_holder_has_each_hole_that_the_author_has),
 	SCENARIO(a_removed_machine_hands_over_a_copy_with_a_hole),
 	{ NULL },
