@@ -361,7 +361,7 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 	question = confirms_add_pin(&handover->group, handover->cluster, pin);
 	if (!question)
 		return 0; /* the next pass tries again */
-	question->accepts_holes = true;
+	question->accepts_holes = !tracker_hides_blocks(handover->cluster->tracker, txn, &pin->cid);
 	question->serial = row.serial;
 	question->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
 	if (!is_only_passed_on(handover->cluster, txn, row.serial, pin))

@@ -132,7 +132,7 @@ static bool awaits_successor(struct tracker *tracker, const struct store_txn *tx
 
 	for (size_t i = 0; !awaits && i < history.n; i++)
 		awaits = history.entries[i].state == HISTORY_PRESENT &&
-			 history.entries[i].copy == HISTORY_NO_COPY;
+			 history.entries[i].copy == HISTORY_NO_COPY && !history.entries[i].remote;
 	history_deinit(&history);
 	if (awaits)
 		block_marks_add(&tracker->partials.waiting_names, &name, 1);
@@ -158,6 +158,14 @@ bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 		(!copy->is_framed && awaits_successor(tracker, txn, &pin));
 	pin_deinit(&pin);
 	return hides;
+}
+
+bool tracker_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
+			  const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	return partial_read(txn, cid, &copy) && partial_hides_blocks(tracker, txn, &copy);
 }
 
 bool tracker_holes_delay_gc(const struct tracker *tracker)

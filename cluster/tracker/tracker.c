@@ -46,7 +46,7 @@ static bool is_working(struct tracker *tracker)
 	return !tracker->monitor.known.up || !list_empty(&tracker->ops.all) ||
 	       tracker->rounds.is_deferred || !list_empty(&tracker->rechecks.running) ||
 	       scrub_is_running(tracker) || repo_space_is_collecting(tracker) ||
-	       damage.wrong + damage.missing + damage.unreadable > 0;
+	       damage.wrong + damage.unreadable > 0 || damage.missing > tracker->partials.lost.n;
 }
 
 void tracker_tick(struct tracker *tracker)

@@ -418,6 +418,11 @@ enum handover_state tracker_handover_state(const struct status_row *row);
  * if there is none, or an error of the store. Any thread may call it. */
 int tracker_next_handover(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial);
 
+/* Returns whether the copy of @cid may have intact blocks that a hole hides (partial.h), so that no
+ * other peer can fetch them. */
+bool tracker_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
+			  const struct cid *cid);
+
 /* Releases the handover copy of a pin, if there is one. With @unpin, also queues its unpin; pass
  * false if another peer that shares this Kubo needs the content. Call it on the writer's thread.
  * Returns 0 or an error of the store. */

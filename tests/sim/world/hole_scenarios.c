@@ -355,7 +355,25 @@ static void a_removed_machine_hands_over_a_copy_with_a_hole(void)
 	expect_handover_after(3 * MINUTE, bob, true);
 }
 
+static void a_removed_machine_keeps_the_files_of_a_lost_subfolder_until_that_is_removed(void)
+{
+	struct cid subfolder;
+
+	share_a_folder(2);
+	save(alice, "trip/sub/tickets.txt");
+	settle();
+	subfolder = block_of(alice, "trip/sub");
+	destroy_block(&subfolder);
+	notice_damage();
+	wait_for(2 * MINUTE);
+	remove_peer(bob, bob);
+	expect_handover_after(10 * MINUTE, bob, false);
+	remove_unreadable(alice, "trip/sub");
+	expect_handover_after(10 * MINUTE, bob, true);
+}
+
 const struct scenario hole_scenarios[] = {
+	SCENARIO(a_removed_machine_keeps_the_files_of_a_lost_subfolder_until_that_is_removed),
 	SCENARIO(files_are_still_copied_after_a_machine_has_died_during_a_transfer),
 	SCENARIO(a_lost_block_costs_only_its_file),
 	SCENARIO(a_hole_of_a_lone_peer_is_lost_at_once_and_delays_no_sync),
