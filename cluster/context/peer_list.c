@@ -103,17 +103,37 @@ void peer_list_save_text(const struct cluster *cluster, const char *file, const 
 		log_warn("could not write %s/%s: %s", cluster->opt.data_folder, file, strerror(-r));
 }
 
-void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list)
+static int format_list(const struct buf *list, struct buf *text)
 {
-	struct buf text = BUF_INIT(0);
 	size_t n;
 	const struct peer_entry *entries = peer_list(list, &n);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = buf_printf(&text, "%s %" PRId64 " %" PRId64 "\n",
+		r = buf_printf(text, "%s %" PRId64 " %" PRId64 "\n",
 			       peerid_text(&entries[i].peer).s, entries[i].number,
 			       entries[i].time_s);
-	peer_list_save_text(cluster, file, &text, r);
+	return r;
+}
+
+void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list)
+{
+	struct buf text = BUF_INIT(0);
+
+	peer_list_save_text(cluster, file, &text, format_list(list, &text));
 	buf_deinit(&text);
+}
+
+int peer_list_save_durably(const struct cluster *cluster, const char *file, const struct buf *list)
+{
+	const struct path path = path_in(cluster->opt.data_folder, file);
+	struct buf text = BUF_INIT(0);
+	int r = format_list(list, &text);
+
+	if (r == 0)
+		r = path_write_atomic(path.s, text.data, text.len, 0600, NULL);
+	if (r < 0)
+		log_warn("could not write %s: %s", path.s, strerror(-r));
+	buf_deinit(&text);
+	return r;
 }

@@ -51,6 +51,10 @@ int peer_list_read(const char *data_folder, const char *file, struct buf *ret);
  * outdated or empty. */
 void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list);
 
+/* Works like peer_list_save, but blocks until the file and all names in the data folder are synced.
+ * Returns 0 or -errno. */
+int peer_list_save_durably(const struct cluster *cluster, const char *file, const struct buf *list);
+
 /* Replaces @file in the data folder with @text, without a sync, for lists that have their own
  * format. @status is the result of building @text: if it is negative, the error is logged and
  * nothing is written. */

@@ -17,6 +17,9 @@
 #define NOTE_S 3600 /* the time of a member is noted again after so long */
 /* While the same members stay up, their times are saved so seldom that the disk can sleep. */
 #define SAVE_MS (24 * 3600 * 1000)
+/* A power failure can empty SEEN_FILE, since a sync at each save would block the loop. This durable
+ * copy is written only when the list has grown. */
+#define SYNCED_FILE "seen.synced"
 
 /* peer_entry.number is the running time in seconds since which the member has been silent, or 0 if
  * it was up at the last save. So a crash can only make a silence seem shorter. */
@@ -24,10 +27,28 @@ struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
 	bool is_unsaved;  /* @list has later times than SEEN_FILE */
-	bool has_file;    /* SEEN_FILE existed at the start, or its name is synced */
+	size_t synced_len; /* the length of the list in SYNCED_FILE */
 	int64_t saved_ms; /* the monotonic time of the start, or of the last save */
 	atomic_bool had_member; /* this peer has ever noted a member */
 };
+
+/* Adds the members that SEEN_FILE has lost. Their silence begins anew. */
+static int restore_members(struct cluster *cluster)
+{
+	struct buf synced = BUF_INIT(SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	const int r = peer_list_load(cluster, SYNCED_FILE, &synced);
+	size_t n;
+	struct peer_entry *all = peer_list(&synced, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		all[i].number = 0;
+		if (!peer_list_find(&cluster->seen->list, &all[i].peer))
+			buf_append(&cluster->seen->list, &all[i], sizeof(all[i]));
+	}
+	cluster->seen->synced_len = synced.len;
+	buf_deinit(&synced);
+	return r;
+}
 
 int seen_new(struct cluster *cluster)
 {
@@ -41,9 +62,8 @@ int seen_new(struct cluster *cluster)
 	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
 	/* This peer writes the file only after it has met a member. So the file counts even if a
 	 * power failure has left it empty. */
-	cluster->seen->has_file = path_has(cluster->opt.data_folder, SEEN_FILE);
-	atomic_init(&cluster->seen->had_member, cluster->seen->has_file);
-	return r;
+	atomic_init(&cluster->seen->had_member, path_has(cluster->opt.data_folder, SEEN_FILE));
+	return r == 0 && atomic_load(&cluster->seen->had_member) ? restore_members(cluster) : r;
 }
 
 int seen_read(const char *data_folder, struct buf *out)
@@ -193,9 +213,10 @@ void seen_save(struct cluster *cluster)
 		return;
 	cluster->seen->is_unsaved = false;
 	peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
-	/* The name of the file says that this peer has had a member, so it must be durable. */
-	if (!cluster->seen->has_file && path_has(cluster->opt.data_folder, SEEN_FILE))
-		cluster->seen->has_file = path_fsync_dir(cluster->opt.data_folder) == 0;
+	/* This also syncs the name of SEEN_FILE, which says that this peer has had a member. */
+	if (cluster->seen->synced_len != cluster->seen->list.len &&
+	    peer_list_save_durably(cluster, SYNCED_FILE, &cluster->seen->list) == 0)
+		cluster->seen->synced_len = cluster->seen->list.len;
 }
 
 void seen_note_return(struct cluster *cluster, const struct peerid *peer)

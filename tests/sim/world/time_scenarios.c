@@ -1,4 +1,5 @@
 /* Scenarios with wrong dates, and with machines that are switched off. */
+#include "cluster/members/seen.h"
 #include "daemon/daemon_internal.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/peer.h"
@@ -112,6 +113,21 @@ static void the_store_survives_a_power_failure_right_after_the_first_start(void)
 	}
 }
 
+static void a_power_failure_makes_no_peer_forget_a_member(void)
+{
+	set_up_cluster(2);
+	for (int i = 0; i < 6; i++) {
+		stop(bob);
+		wait_for(5 * SECOND);
+		cut_power(alice);
+		start(alice);
+		if (seen_members(peer_of(alice)->cluster, NULL, NULL) != 1)
+			wrong("alice has forgotten bob");
+		start(bob);
+		settle();
+	}
+}
+
 const struct scenario time_scenarios[] = {
 	SCENARIO(a_start_with_a_wrong_date_does_not_shorten_a_record),
 	SCENARIO(a_member_with_another_wrong_date_confirms_nothing),
@@ -119,5 +135,6 @@ const struct scenario time_scenarios[] = {
 	SCENARIO(power_failures_do_not_keep_a_record_for_ever),
 	SCENARIO(the_records_of_a_follower_end_too),
 	SCENARIO(the_store_survives_a_power_failure_right_after_the_first_start),
+	SCENARIO(a_power_failure_makes_no_peer_forget_a_member),
 	{ NULL },
 };
