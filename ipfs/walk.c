@@ -1,10 +1,10 @@
 #include "ipfs/walk.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "types/unixfs_names.h"
 #include "util/container.h"
 
 /* The base may always cost this much. Each of its blocks counts with at least BLOCK_COST_MIN. */
@@ -28,9 +28,15 @@ enum {
 
 /* ---- blocks ---- */
 
+/* The block gets the name that the mount shows. Users remove the paths of bad blocks, and a stored
+ * name such as ".." would lead to other files. */
 static struct walk_block *block_new(struct walk_block *parent, const struct dag_link *link)
 {
-	const size_t name_len = link->name_len < NAME_MAX ? link->name_len : NAME_MAX;
+	char short_form[UNIXFS_SHORT_MAX];
+	const char *name = link->name;
+	const bool fits = link->name_len == 0 || unixfs_name_fits(name, link->name_len);
+	const size_t name_len =
+	    fits ? link->name_len : unixfs_name_shorten(name, link->name_len, short_form);
 	struct walk_block *block = malloc(sizeof(*block) + link->cid_len + name_len);
 
 	if (!block)
@@ -46,7 +52,7 @@ static struct walk_block *block_new(struct walk_block *parent, const struct dag_
 	list_init(&block->link);
 	memcpy(block->bytes, link->cid, link->cid_len);
 	if (name_len > 0)
-		memcpy(block->bytes + link->cid_len, link->name, name_len);
+		memcpy(block->bytes + link->cid_len, fits ? name : short_form, name_len);
 	if (parent) {
 		parent->refs++;
 		block->depth = parent->depth + 1;
