@@ -100,7 +100,7 @@ static enum caller_intent intent_of(struct content_task *task)
 	const struct fs *fs = container_of(task, struct content_request, task)->fs;
 	struct buf path = BUF_INIT(0);
 	char program[32];
-	bool is_target;
+	enum copy_role role = COPY_MAYBE_SOURCE;
 
 	program_of(task, program, sizeof(program));
 	if (strcmp(program, "rm") == 0)
@@ -108,11 +108,13 @@ static enum caller_intent intent_of(struct content_task *task)
 	if (strcmp(program, "cp") != 0 && strcmp(program, "mv") != 0 &&
 	    strcmp(program, "install") != 0)
 		return INTENT_UNKNOWN;
-	is_target =
-	    content_path(task, &path) == 0 &&
-	    caller_copies_to(task->caller.thread, fs->opt.mountpoint, (const char *)path.data);
+	if (content_path(task, &path) == 0)
+		role = caller_copy_role(task->caller.thread, fs->opt.mountpoint,
+					(const char *)path.data);
 	buf_deinit(&path);
-	return is_target ? INTENT_REPLACE : INTENT_COPY;
+	if (role == COPY_MAYBE_FOLDER) /* A guessed file would let the command replace a folder. */
+		return INTENT_UNKNOWN;
+	return role == COPY_TARGET ? INTENT_REPLACE : INTENT_COPY;
 }
 
 /* Returns 0 if the mount accepts changes and the caller has the right to change pins. Otherwise

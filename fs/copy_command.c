@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "types/unixfs_names.h"
+
 #define LINKS_MAX 8 /* the symbolic links that are followed in one operand */
 
 /* Returns the rest of @path if that is at or below @folder, and otherwise NULL. */
@@ -61,41 +63,56 @@ static bool resolve(const struct copy_command *command, const char *operand, cha
 	return true;
 }
 
-static bool covers(const struct copy_command *command, const char *operand, const char *path)
+/* Returns the rest of @path if that is at or below @operand, and otherwise NULL. */
+static const char *below_operand(const struct copy_command *command, const char *operand,
+				 const char *path)
 {
 	const char *in_mount, *in_files;
 	char absolute[PATH_MAX];
 
 	if (!resolve(command, operand, absolute))
-		return false;
+		return NULL;
 	in_mount = below(absolute, command->mountpoint);
 	if (!in_mount)
-		return false;
+		return NULL;
 	in_files = below(in_mount, "/files");
 	if (!in_files)
 		in_files = below(in_mount, "/.files");
-	return in_files && below(path, in_files);
+	return in_files ? below(path, in_files) : NULL;
 }
 
-bool copy_command_writes(const struct copy_command *command, const char *path)
+static const char *extension_of(const char *path)
+{
+	const char *name = basename(path);
+
+	return name + strlen(name) - unixfs_name_extension(name, strlen(name));
+}
+
+enum copy_role copy_command_role(const struct copy_command *command, const char *path)
 {
 	const char *end = command->words + command->n;
-	bool has_options = true, is_covered = false;
+	const char *source = "", *last = "", *rest = NULL;
+	bool has_options = true;
 
 	if (command->n == 0 || end[-1] != '\0')
-		return false;
+		return COPY_MAYBE_SOURCE;
 	for (const char *word = command->words + strlen(command->words) + 1; word < end;
 	     word += strlen(word) + 1) {
 		if (has_options && word[0] == '-') {
 			/* With -t or --target-directory, the last operand is a source. */
 			if (word[1] == '-' ? word[2] == 't' : strchr(word, 't') != NULL)
-				return false;
+				return COPY_MAYBE_SOURCE;
 			has_options = strcmp(word, "--") != 0;
-		} else if (is_covered) {
-			return false;
+		} else if (rest) {
+			return COPY_MAYBE_SOURCE;
 		} else {
-			is_covered = covers(command, word, path);
+			source = last;
+			last = word;
+			rest = below_operand(command, word, path);
 		}
 	}
-	return is_covered;
+	if (!rest)
+		return COPY_MAYBE_SOURCE;
+	return *rest || strcmp(extension_of(source), extension_of(path)) == 0 ? COPY_TARGET
+									      : COPY_MAYBE_FOLDER;
 }

@@ -19,6 +19,14 @@ struct copy_command {
 	bool (*read_link)(const struct copy_command *command, const char *path, char ret[PATH_MAX]);
 };
 
-/* Returns whether @path is at or below the last operand, and not at or below another one. For
- * files/site/index.html, @path is "/site/index.html". */
-bool copy_command_writes(const struct copy_command *command, const char *path);
+enum copy_role {
+	COPY_MAYBE_SOURCE,
+	COPY_TARGET, /* The entry is at or below the last operand, and not at or below another one.
+		      */
+	/* The target is the last operand itself, and its extension differs from that of the source.
+	 * As in `cp bill.pdf taxes`, the user probably takes it for a folder. */
+	COPY_MAYBE_FOLDER,
+};
+
+/* Returns the role of an entry. For files/site/index.html, @path is "/site/index.html". */
+enum copy_role copy_command_role(const struct copy_command *command, const char *path);

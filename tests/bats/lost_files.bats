@@ -137,6 +137,28 @@ problems_are() {
 	wait_for 60 problems_are ""
 }
 
+@test "cp and mv into a missing folder do not replace that folder" {
+	store
+	lose film tax
+	echo 1 >bill.pdf
+	refused "Input/output error" cp bill.pdf "$D/tax"
+	refused "Input/output error" mv bill.pdf "$D/tax"
+	cp bill.pdf "$D/film" # This is known to be a file.
+	cp -a taken/blocks "$IPFS_PATH/"
+	wait_for 20 diff -r good/docs/tax "$D/tax"
+}
+
+@test "the path of a missing file has the names that the mount shows" {
+	local cid name
+	cid=$(ipfs add -Q --pin=false good/docs/letter)
+	cid=$(jq -n --arg cid "$cid" '{Data: {"/": {bytes: "CAE"}}, Links: [{Name: "..", Hash: {"/": $cid}}]}' |
+		ipfs dag put --store-codec dag-pb)
+	echo '{"name":"odd"}' >"$M/pins/$cid.json"
+	wait_for 20 status_is "$cid" pinned
+	name=$(ls "$F/odd")
+	lose "$name"
+}
+
 @test "a large folder lists the names that it still has, and ends with the error" {
 	local cid
 	mkdir many

@@ -17,6 +17,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct copy_command command = { (const char *)data, size, "/m/.files/a", "/m",
 					      read_link };
 
-	copy_command_writes(&command, "/a/b");
+	copy_command_role(&command, "/a/b");
 	return 0;
 }

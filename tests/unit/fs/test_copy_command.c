@@ -22,7 +22,7 @@ static bool writes(const char *folder, const char *line)
 
 	for (size_t i = 0; i < command.n; i++)
 		words[i] = (char)(line[i] == ' ' ? 0 : line[i]);
-	return copy_command_writes(&command, "/docs/tax/a");
+	return copy_command_role(&command, "/docs/tax/a") == COPY_TARGET;
 }
 
 TEST(a_file_at_or_below_the_last_operand_is_a_target)
