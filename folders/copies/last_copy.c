@@ -36,6 +36,9 @@
 #define REPORTED_MAX 20   /* Further kept versions are reported when these are released. */
 /* A holder's copy with holes may need this long for its check, or to heal. */
 #define REFUSED_MS (10 * 60 * 1000)
+/* A step that ends no note is followed by a pause of this many times its duration. It can read
+ * HOLES_MAX holes for each version, on the loop's thread. */
+#define REST_SHARE 20
 
 /* A note whose version may be unpinned. */
 struct ending {
@@ -53,7 +56,7 @@ struct refusal {
 struct last_copy {
 	struct folders *folders;
 	struct note_place place;
-	int64_t started_ms, next_ask_ms;
+	int64_t started_ms, next_ask_ms, rest_until_ms;
 	struct last_context context; /* It has the awaited moves at the start of the step. */
 	bool running, again;
 	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
@@ -353,11 +356,13 @@ void last_copy_tick(struct folders *folders)
 {
 	struct cluster *cluster = folders->cluster;
 	struct last_copy *last_copy = folders->last_copy;
+	const int64_t began_ms = clock_mono_ms();
 	struct store_txn *txn;
 
 	last_copy->again = true;
-	if (last_copy->running || !cluster->tracker || cluster->closing ||
-	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
+	if (last_copy->running || began_ms < last_copy->rest_until_ms || !cluster->tracker ||
+	    cluster->closing || cluster_importing(cluster) ||
+	    store_read(cluster->opt.store, &txn) < 0)
 		return;
 	if (has_all_names(txn) && sweep_read_context(folders, &last_copy->context))
 		collect(last_copy, txn);
@@ -369,6 +374,7 @@ void last_copy_tick(struct folders *folders)
 	if (last_copy->n > 0)
 		spare_bases(last_copy);
 	if (last_copy->n == 0) {
+		last_copy->rest_until_ms = began_ms + REST_SHARE * (clock_mono_ms() - began_ms);
 		end_step(last_copy);
 		return;
 	}
