@@ -193,6 +193,7 @@ struct overlay {
 	 * pinset has only one pin per CID, so an attempt first checks that no other name has the
 	 * CID of its version. That check would miss a pin that is still being added. */
 	bool pinning;
+	struct cid pinning_cid; /* the root of that version */
 	/* The running operation can do without the blocks that it reads now. So the callbacks of
 	 * @base should fail if a block does not arrive soon. */
 	bool reads_briefly;

@@ -225,6 +225,13 @@ static void find_source(struct job *job)
 		cid_copy(&job->source, source);
 }
 
+/* Returns whether another name is about to take @cid, although the pinset does not show that yet.
+ */
+static bool is_being_taken(const struct overlay *overlay, const struct cid *cid)
+{
+	return overlay->pinning && cid_equal(&overlay->pinning_cid, cid);
+}
+
 /* Returns whether the pinset has to change. It need not if the new version equals the base, even if
  * another peer has superseded the base since. But if the result of the previous pin request is
  * unknown, this peer may have superseded the base itself, and has to pin it again. */
@@ -240,7 +247,7 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 		return false;
 	use = io->name_use(io->arg, job->change->name, &job->root);
 	/* If another name has taken the CID since choose_root, pin_version requests a rebuild. */
-	if (use == NAME_TAKEN)
+	if (use == NAME_TAKEN || is_being_taken(job->overlay, &job->root))
 		return !job->keeps_base;
 	return use == NAME_CAN_GET || /* The content was moved away and back. */
 	       (is_uncertain && use != NAME_SHOWS);
@@ -419,7 +426,7 @@ static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 	enum name_use use;
 
 	change_read_state(overlay, change, &state);
-	if (!cid_defined(&state.version))
+	if (!cid_defined(&state.version) || is_being_taken(overlay, &state.version))
 		return 0;
 	use = io->name_use(io->arg, change->name, &state.version);
 	if (use == NAME_SHOWS && !cid_equal(&state.version, &state.base) &&
@@ -477,6 +484,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 		pin.age_s = overlay->now_ns / NS_PER_S - state.first_s;
 	assert(change_awaits_pin(change));
 	overlay->pinning = true;
+	cid_copy(&overlay->pinning_cid, &state.version);
 	io->unlock(io->arg);
 	r = io->pin(io->arg, &pin);
 	io->lock(io->arg);
