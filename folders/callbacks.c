@@ -89,8 +89,6 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 	return safe_check(arg, cid, e);
 }
 
-static bool find_hole(void *arg, const struct cid *block, struct hole_facts *ret);
-
 /* Returns whether this peer has members, and reaches none. Their silence then says little, because
  * this peer may be the one that is offline, even for longer than SEEN_DAYS. */
 static bool is_cut_off(struct cluster *cluster)
@@ -114,13 +112,13 @@ static enum block_fate ask_for_block(void *arg, const struct cid *block)
 {
 	struct folders *folders = arg;
 	const enum block_reach reach = blocking_find_block(folders, block);
-	struct hole_facts hole;
 
 	if (reach == BLOCK_MAY_ARRIVE || atomic_load(&folders->is_drained))
 		return FATE_OPEN;
-	/* A holder can be the only survivor, and goes by the verdict on its own copy. */
+	/* A holder can be the only survivor, so the silence of the others counts there. */
 	if (is_cut_off(folders->cluster))
-		return find_hole(arg, block, &hole) && hole.is_lost ? FATE_LOST : FATE_OPEN;
+		return reach == BLOCK_LOST && !folders->cluster->opt.on_demand ? FATE_LOST
+									       : FATE_OPEN;
 	return reach == BLOCK_LOST && cluster_caught_up(folders->cluster) ? FATE_LOST
 									  : FATE_AWAITED;
 }
