@@ -41,6 +41,9 @@ struct view {
 
 static struct view views[MACHINES_MAX];
 
+/* For each machine, what its Kubo pinned at a reset (struct cid), unless that has counted since. */
+static struct buf left_by_reset[MACHINES_MAX];
+
 const char *copies_state_text(enum block_state state)
 {
 	static const char *const texts[] = { [BLOCK_MISSING] = "missing",
@@ -98,6 +101,9 @@ WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, 
 			blocks_visit_tree(&root, check_block, &root);
 		keeping_note_complete(&decoded, row->since_ns);
 		pin_deinit(&decoded);
+		each_item (struct cid, left, &left_by_reset[fiber_machine()->index])
+			if (cid_equal(left, &root))
+				left->len = 0;
 	}
 	return original_move(txn, serial, from, row);
 }
@@ -188,24 +194,19 @@ void copies_check(void)
 
 /* ---- resets ---- */
 
-/* For each machine, the CIDs (struct cid) whose unpin was pending at a reset. */
-static struct buf cancelled_unpins[MACHINES_MAX];
-
 ORIGINAL("unpins_clear", int original_clear(struct store_txn *txn));
 
 WRAP("unpins_clear", int wrapped_clear(struct store_txn *txn))
 {
-	struct unpin_row row = { .sequence = 0 };
-
-	while (unpin_next(txn, row.sequence, &row) == 0)
-		item_add(&cancelled_unpins[fiber_machine()->index], &row.cid);
+	list_each_entry (struct node_pin, pin, &node_of(fiber_machine())->repository.pins, item)
+		item_add(&left_by_reset[fiber_machine()->index], &pin->cid);
 	return original_clear(txn);
 }
 
-bool copies_unpin_was_cancelled(const struct machine *machine, const struct cid *cid)
+bool copies_is_left_by_reset(const struct machine *machine, const struct cid *cid)
 {
-	each_item (const struct cid, cancelled, &cancelled_unpins[machine->index])
-		if (cid_equal(cancelled, cid))
+	each_item (const struct cid, left, &left_by_reset[machine->index])
+		if (cid_equal(left, cid))
 			return true;
 	return false;
 }

@@ -15,9 +15,9 @@
 /* Checks the copies of all running peers. */
 void copies_check(void);
 
-/* Returns whether `rm -r state` has cancelled an unpin of @cid on @machine. A reset leaves all pins
- * of Kubo in place. */
-bool copies_unpin_was_cancelled(const struct machine *machine, const struct cid *cid);
+/* Returns whether the Kubo of @machine pinned @cid at `rm -r state`, and the copy has not counted
+ * since. A reset leaves all pins of Kubo in place. */
+bool copies_is_left_by_reset(const struct machine *machine, const struct cid *cid);
 
 /* Starts a scrub on a running peer. */
 void copies_start_scrub(struct machine *machine);

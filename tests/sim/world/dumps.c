@@ -37,6 +37,13 @@ static void list_heads(const struct buf *dump, struct buf *ret)
 	}
 }
 
+static void free_heads(struct buf *heads)
+{
+	each_item (struct head, head, heads)
+		version_vector_deinit(&head->vector);
+	buf_deinit(heads);
+}
+
 /* Returns whether a merge with another one of @heads can drop files of @head. */
 static bool has_rival(const struct buf *heads, const struct head *head)
 {
@@ -63,8 +70,21 @@ void dumps_note_import(const struct machine *machine, const struct buf *dump, bo
 						    is_certain && is_whole &&
 							!has_rival(&heads, head));
 	}
-	each_item (struct head, head, &heads)
-		version_vector_deinit(&head->vector);
-	buf_deinit(&heads);
+	free_heads(&heads);
 	buf_deinit(&tree);
+}
+
+bool dumps_has_split(const struct buf *dump)
+{
+	struct buf heads = BUF_INIT(0);
+	bool is_split = false;
+
+	list_heads(dump, &heads);
+	each_item (struct head, head, &heads)
+		if (losses_is_gone(&head->top.version))
+			version_vector_deinit(&head->vector);
+	each_item (const struct head, head, &heads)
+		is_split |= has_rival(&heads, head);
+	free_heads(&heads);
+	return is_split;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/world/earlier.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
@@ -12,7 +13,6 @@
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "tests/sim/world/tally.h"
-#include "util/path.h"
 
 #define PROMISE_AFTER (HOUR + MINUTE)
 #define PROMISE_LASTS (7 * DAY - HOUR)
@@ -47,6 +47,7 @@ struct write {
 	/* Rule 2. */
 	int64_t hidden[MACHINES_MAX];         /* when the user of a machine got rid of it, or 0 */
 	bool is_gone;                         /* All machines have agreed that it is gone. */
+	bool is_agreed_copy;                  /* It was a conflict copy at the last agreement. */
 	const struct machine *folder_remover; /* who has removed its folder, or NULL */
 	bool was_moved;                       /* In any period, a user has tried to move it. */
 	enum counter may_return; /* the exception by which it may come back in this period */
@@ -65,9 +66,6 @@ struct machine_facts {
 	int64_t reset_time;     /* the time_passed of its first reset in that period */
 	unsigned backup_period; /* when its backup was taken */
 	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
-	/* struct shown: NAME~versions and ~versions, as they were at the end of these periods */
-	struct buf versions, history;
-	unsigned versions_period, history_period;
 };
 
 static struct buf writes;
@@ -79,6 +77,7 @@ static int64_t period_began;            /* as time_passed gives it */
 static struct buf forgetting_now, forgetting_ever;
 /* The names of the folders that may show an older version in this period, because of a loss. */
 static struct buf set_back;
+static struct buf set_aside;             /* struct cid */
 static bool has_destruction, has_import; /* in this period */
 static bool has_full_disk;               /* in this period */
 static bool has_trouble, was_any_reset;
@@ -193,10 +192,10 @@ void judge_attempt_discard(const struct machine *machine, const char *path)
 	places_add_removal(machine, path);
 }
 
-/* Two merges can make the same conflict copy, so the removal of a copy promises nothing. */
+/* Two merges can make the same conflict copy, so the removal of a new copy promises nothing. */
 void judge_done_removal(const struct machine *machine, const char *path, int write)
 {
-	if (!place_of(path).is_copy)
+	if (!place_of(path).is_copy || write_of(write)->is_agreed_copy)
 		write_of(write)->hidden[machine->index] = time_running();
 }
 
@@ -366,13 +365,37 @@ void judge_note_return(const struct machine *machine)
 	judge_note_restore(machine);
 }
 
-void judge_note_hole(const char *name, bool is_root)
+void judge_note_unfetched(const char *name)
 {
-	places_exempt(name);
-	if (is_root)
-		places_recall_renames();
-	if (is_root || has_destruction)
+	if (time_passed() > period_began + PROMISE_LASTS) {
+		places_exempt(name);
 		names_include(&set_back, name);
+	}
+}
+
+void judge_note_set_aside(const struct cid *root)
+{
+	item_add(&set_aside, root);
+}
+
+void judge_note_hole(const struct top *head)
+{
+	struct buf unreadable = BUF_INIT(0);
+
+	each_item (const struct cid, root, &set_aside)
+		if (cid_equal(root, &head->version) && !has_destruction && !restored)
+			return;
+	if (losses_is_gone(&head->version)) {
+		places_exempt(head->name);
+		places_recall_renames();
+		names_include(&set_back, head->name);
+		return;
+	}
+	losses_list_unreadable(head, &unreadable);
+	each_item (const struct shown, entry, &unreadable)
+		if (entry->access == ENTRY_HOLE)
+			places_note_hole(entry->path);
+	buf_deinit(&unreadable);
 }
 
 /* The user wants the folders as they were, in place of all that the machine has of them now. */
@@ -435,7 +458,13 @@ static bool has_reset(void)
  * needs an actor which was forgotten after the oldest version that any machine has now. */
 static bool may_doubt(const char *name)
 {
-	return places_is_among(restored || has_reset() ? &forgetting_ever : &forgetting_now, name);
+	if (restored || has_reset())
+		return places_is_among(&forgetting_ever, name);
+	/* Without a fault, the versions of a single user need no merge. */
+	each_machine (machine)
+		if (!has_trouble && !has_import && !places_changed_elsewhere(machine, name))
+			return false;
+	return places_is_among(&forgetting_now, name);
 }
 
 bool judge_may_change_under(const struct machine *machine)
@@ -451,13 +480,13 @@ static enum counter excuse_sight(const struct machine *machine, const struct wri
 {
 	if (write->may_return)
 		return write->may_return;
-	if (write->is_awaited || places_is_among(&set_back, place->top))
+	if (write->is_awaited || places_is_among(&set_back, place->top) || places_has_hole(place))
 		return SIGHT_LOSS;
 	if (may_doubt(place->top))
 		return SIGHT_FORGOTTEN;
 	/* Heads are merged in pairs, so a conflict copy can have bytes that a further head has
 	 * replaced. An unmerged version is not the folder itself. */
-	if (place->is_copy || place->is_unmerged)
+	if ((place->is_copy && !write->is_agreed_copy && !write->is_gone) || place->is_unmerged)
 		return SIGHT_COPY;
 	/* If another user has changed a removed folder, it stays as that user had it. */
 	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place->top))
@@ -502,59 +531,6 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 		places_exempt(place.top);
 }
 
-/* ---- earlier versions ---- */
-
-static unsigned count_in(const struct buf *tree, const struct write *write)
-{
-	unsigned n = 0;
-
-	each_item (const struct shown, entry, tree)
-		n += entry->write == number_of(write);
-	return n;
-}
-
-/* Each machine reads its versions once for an agreement. */
-static bool is_in_versions_of(struct machine *reader, const struct write *write)
-{
-	struct machine_facts *known = &facts[reader->index];
-
-	if (known->versions_period != period) {
-		known->versions_period = period;
-		buf_reset(&known->versions);
-		buf_each_text (name, places_ever_used())
-			files_read_versions(reader, name, &known->versions);
-	}
-	return count_in(&known->versions, write) > 0;
-}
-
-/* Looks into files/~versions, which also has what only the records of @reader keep. */
-static bool is_in_history_of(struct machine *reader, const struct write *write)
-{
-	struct machine_facts *known = &facts[reader->index];
-	struct buf times = BUF_INIT(0);
-
-	if (is_in_versions_of(reader, write))
-		return true;
-	if (known->history_period != period) {
-		known->history_period = period;
-		buf_reset(&known->history);
-		files_list_times(reader, &times);
-	}
-	buf_each_text (time, &times)
-		if (!strstr(time, ".json"))
-			files_read_tree(reader, path_in("~versions", time).s, &known->history);
-	buf_deinit(&times);
-	return count_in(&known->history, write) > 0;
-}
-
-static bool is_in_any_versions(const struct write *write)
-{
-	each_machine (machine)
-		if (is_member(machine) && is_in_history_of(machine, write))
-			return true;
-	return false;
-}
-
 /* ---- rule 1 ---- */
 
 /* A write that has not been acknowledged can be lost, and then what it has replaced must stay. */
@@ -588,7 +564,8 @@ static bool is_reported_after_reset(const struct write *write)
 	each_machine (machine)
 		if (facts[machine->index].was_reset && is_member(machine) &&
 		    (time_passed() > facts[machine->index].reset_time + PROMISE_LASTS ||
-		     (is_in_history_of(machine, write) && reports_unreturned(machine))))
+		     (earlier_is_in_history(machine, number_of(write)) &&
+		      reports_unreturned(machine))))
 			return true;
 	return false;
 }
@@ -607,7 +584,8 @@ static enum counter excuse_loss(struct write *write)
 		return LOST_WITH_FOLDER;
 	}
 	if (write->is_displaced && !write->importer &&
-	    (age > HOUR || has_full_disk || !peers_keep_records() || is_in_any_versions(write)))
+	    (age > HOUR || has_full_disk || !peers_keep_records() ||
+	     earlier_is_anywhere(number_of(write))))
 		return LOST_BY_IMPORT;
 	if (is_reported_after_reset(write))
 		return LOST_BY_RESET;
@@ -664,14 +642,23 @@ static void check_version(struct write *write, struct machine *reader)
 		return;
 	}
 	tally(left < 2 * DAY ? RULE_SIXTH_DAY : RULE_VERSION);
-	if (!is_in_versions_of(reader, write) &&
-	    !((losses_are_possible() || was_any_reset) && is_in_any_versions(write)))
+	if (!earlier_is_in_versions(reader, number_of(write)) &&
+	    !((losses_are_possible() || was_any_reset) && earlier_is_anywhere(number_of(write))))
 		wrong(
 		    "write %d of %s should stay for %s more, but %s finds it in no earlier version",
 		    number_of(write), write->path, duration_text(left).s, reader->name);
 }
 
 /* ---- the end of a period ---- */
+
+static unsigned count_in(const struct buf *tree, const struct write *write)
+{
+	unsigned n = 0;
+
+	each_item (const struct shown, entry, tree)
+		n += entry->write == number_of(write);
+	return n;
+}
 
 /* The write starts the next period as one that everybody has seen, or that is gone. */
 static void carry_over(struct write *write, const struct buf *tree)
@@ -689,6 +676,10 @@ static void carry_over(struct write *write, const struct buf *tree)
 		write->endangered = 0;
 	write->is_removed = write->is_displaced = false;
 	write->importer = NULL;
+	write->is_agreed_copy = false;
+	each_item (const struct shown, entry, tree)
+		write->is_agreed_copy |=
+		    entry->write == number_of(write) && place_of(entry->path).is_copy;
 	write->folder_removed = 0;
 	write->folder_remover = NULL;
 	/* A user can remove one of its two names. */
@@ -736,6 +727,7 @@ static void begin_period(void)
 		facts[machine->index].was_reset = false;
 		has_trouble |= machine->clock_error_ns != 0;
 	}
+	earlier_forget();
 	period++;
 	period_began = time_passed();
 }

@@ -86,8 +86,15 @@ void judge_note_dead_disk(const struct machine *machine);
 /* A machine that was taken for dead is back with its disk, so its death excuses nothing. */
 void judge_note_return(const struct machine *machine);
 
-/* A version of the folder @name lacks a block that is gone. */
-void judge_note_hole(const char *name, bool is_root);
+/* The present version @head lacks a block that is gone. */
+void judge_note_hole(const struct top *head);
+
+/* After a long sleep, a holder still lacks blocks of the folder @name. If the period has lasted for
+ * a week, pinfs may have taken the machine that has them for dead. */
+void judge_note_unfetched(const char *name);
+
+/* At an agreement, the version @root has lost its name, so it excuses nothing further. */
+void judge_note_set_aside(const struct cid *root);
 
 /* A dump may have been imported on the machine, which sets all folders back. */
 void judge_note_import(const struct machine *machine);

@@ -243,7 +243,7 @@ enum head_holes losses_look_at_heads(void)
 	each_item (const struct top, head, &heads) {
 		if (!losses_has_hole(&head->version))
 			continue;
-		judge_note_hole(head->name, losses_is_gone(&head->version));
+		judge_note_hole(head);
 		if (worst != HEAD_LACKS_ROOT)
 			worst = losses_is_gone(&head->version) ? HEAD_LACKS_ROOT : HEAD_LACKS_BLOCK;
 	}

@@ -28,6 +28,8 @@
 
 #define USUAL_SEEDS 4
 #define REPEAT_ONE_IN 4 /* One of so many seeds runs again, with the real ciphers. */
+/* The rarest rules apply in one seed of ten, so --cover tries up to so many times its seeds. */
+#define COVER_FACTOR 4
 #define CPU_SECONDS_MAX                                                                            \
 	300 /* Only an endless loop makes a run take longer, except for the year.                  \
 	     */
@@ -220,11 +222,13 @@ static uint64_t setting(const char *variable, uint64_t usual)
 static int test_seeds(char *program, const struct scenario *scenario, bool needs_all_rules)
 {
 	const uint64_t first = setting("PINFS_SIM_FIRST", 1);
-	const uint64_t n = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
+	const uint64_t wanted = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
+	const uint64_t most = needs_all_rules ? COVER_FACTOR * wanted : wanted;
 	bool have_passed = true;
+	uint64_t n = 0;
 
-	for (uint64_t seed = first; seed < first + n; seed++)
-		have_passed &= test(program, scenario, seed, (seed - first) % REPEAT_ONE_IN == 0);
+	for (; n < wanted || (n < most && tally_find_unused_rule()); n++)
+		have_passed &= test(program, scenario, first + n, n % REPEAT_ONE_IN == 0);
 	tally_print("# ");
 	if (needs_all_rules) {
 		const char *unused = tally_find_unused_rule();

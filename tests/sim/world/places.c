@@ -28,8 +28,7 @@ struct rename {
 };
 
 /* The state of the period. Names are zero-terminated, one after the other. */
-static struct buf namings, renames, exempt_names;
-static bool are_all_exempt;
+static struct buf namings, renames, exempt_names, hole_paths;
 
 static struct buf agreed_names, used_names, namesakes;
 static struct buf earlier_namings; /* struct naming: those by users, of earlier periods */
@@ -157,10 +156,7 @@ void places_note_join(const struct machine *machine)
 
 void places_exempt(const char *name)
 {
-	if (name)
-		names_include(&exempt_names, name);
-	else
-		are_all_exempt = true;
+	names_include(&exempt_names, name);
 }
 
 void places_note_departure(const char *name)
@@ -287,11 +283,28 @@ bool places_is_among(const struct buf *names, const char *name)
 	return false;
 }
 
+void places_note_hole(const char *path)
+{
+	names_include(&hole_paths, path);
+}
+
+bool places_has_hole(const struct place *place)
+{
+	buf_each_text (path, &hole_paths) {
+		const struct place hole = place_of(path);
+
+		if (strncmp(place->rest, hole.rest, strlen(hole.rest)) == 0 &&
+		    is_same_folder(place->top, hole.top))
+			return true;
+	}
+	return false;
+}
+
 /* ---- checking ---- */
 
-static bool is_exempt(const char *name)
+static bool is_exempt(const struct place *place)
 {
-	return are_all_exempt || places_is_among(&exempt_names, name);
+	return places_is_among(&exempt_names, place->top) || places_has_hole(place);
 }
 
 static bool has_had_path(const struct buf *history, int write, const struct place *place)
@@ -338,8 +351,8 @@ static void check_file(const struct shown *file, bool (*follows)(int later, int 
 	}
 	if (is_named && is_new && has_concurrent_write(file->write, &place, follows))
 		tally(RULE_CONFLICT);
-	else if (is_exempt(place.top) && (has_had_path(&namings, file->write, &place) ||
-					  has_had_path(&earlier_namings, file->write, &place)))
+	else if (is_exempt(&place) && (has_had_path(&namings, file->write, &place) ||
+				       has_had_path(&earlier_namings, file->write, &place)))
 		tally(NAME_NEEDED);
 	else if (!is_named)
 		wrong("write %d is at %s, where no user has put it", file->write, file->path);
@@ -362,7 +375,8 @@ static void check_folder(const char *name)
 void places_check(const struct buf *tree, bool (*follows)(int later, int earlier))
 {
 	each_item (const struct shown, entry, tree) {
-		const bool is_lenient = is_exempt(place_of(entry->path).top);
+		const struct place place = place_of(entry->path);
+		const bool is_lenient = is_exempt(&place);
 
 		if (entry->access >= ENTRY_BEHIND_HOLE) /* No user can see this name. */
 			continue;
@@ -379,8 +393,8 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 	need(buf_append(&earlier_renames, renames.data, renames.len) == 0);
 	buf_reset(&renames);
 	buf_reset(&exempt_names);
+	buf_reset(&hole_paths);
 	buf_reset(&agreed_names);
-	are_all_exempt = false;
 	each_item (const struct shown, entry, tree) {
 		names_include(&agreed_names, place_of(entry->path).top);
 		if (entry->write != ENTRY_FOLDER)

@@ -45,7 +45,7 @@ void places_doubt_moves(const struct machine *machine, int64_t synced);
 /* Gives the folders of @machine a suffix where the cluster has their names. */
 void places_note_join(const struct machine *machine);
 
-/* For this period, lets the writes in the folder @name, or in all folders for NULL, have any of
+/* For this period, lets the writes in the folder @name have any of
  * their former paths, and be conflict copies. */
 void places_exempt(const char *name);
 
@@ -53,6 +53,12 @@ void places_exempt(const char *name);
  * name in this period, the other one may keep its suffix from now on. */
 void places_note_departure(const char *name);
 bool places_may_keep_suffix(const char *suffixed);
+
+/* Does the same as places_exempt for the file or subfolder @path, which has a hole. */
+void places_note_hole(const char *path);
+
+/* Returns whether @place is such a path, or below one. */
+bool places_has_hole(const struct place *place);
 
 /* Returns whether @names has any name that the folder @name has had in this period. */
 bool places_is_among(const struct buf *names, const char *name);

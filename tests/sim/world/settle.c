@@ -8,6 +8,7 @@
 #include "cluster/safety/complete.h"
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
+#include "tests/sim/world/dumps.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/losses.h"
@@ -242,6 +243,19 @@ static bool may_await_loss(void)
 	       (holes == HEAD_LACKS_BLOCK || (is_unstored && losses_had_hole()));
 }
 
+/* After a loss, a merge can wait for longer than QUIET_TIME. Returns 0 if none does. */
+static int check_merged(void)
+{
+	static struct buf dump;
+
+	each_machine (machine)
+		if (losses_are_possible() && is_member(machine) &&
+		    files_export(machine, &dump) == 0 && dumps_has_split(&dump))
+			return err_set(&obstacle, -EAGAIN, "%s has unmerged versions of a folder",
+				       machine->name);
+	return 0;
+}
+
 /* Returns 0 unless a folder that can be read is allocated only to a dead machine. */
 static int check_held(void)
 {
@@ -302,10 +316,14 @@ void settle(void)
 		if (compare_versions() < 0)
 			quiet_since = time_running();
 	} while (time_running() < quiet_since + QUIET_TIME || check_healed() < 0 ||
-		 check_held() < 0 || compare_trees() < 0 || check_salvaged() < 0);
+		 check_held() < 0 || check_merged() < 0 || compare_trees() < 0 ||
+		 check_salvaged() < 0);
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
 	judge_agreement(&agreed_tree, any_member());
+	each_item (const struct top, top, &agreed_tops)
+		if (strchr(top->name, '~'))
+			judge_note_set_aside(&top->version);
 }
 
 /* ---- expectations ---- */
@@ -450,7 +468,8 @@ static int check_versions_ended(struct machine *machine)
 		each_item (const struct top, top, &agreed_tops)
 			is_needed |= cid_equal(&top->version, &root);
 		if ((!is_needed || peer_is_on_demand(machine)) &&
-		    !copies_unpin_was_cancelled(machine, &root))
+		    !copies_is_left_by_reset(machine, pinned) &&
+		    !copies_is_left_by_reset(machine, &root))
 			return err_set(&obstacle, -EAGAIN, "the Kubo of %s still pins %.80s",
 				       machine->name, cid_text(&root).s);
 	}

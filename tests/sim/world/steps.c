@@ -146,12 +146,28 @@ bool wait_for_pin(struct machine *machine, int64_t bound)
 	return fiber_wait(node_of(machine), time_running() + bound);
 }
 
+static void note_unfetched(struct machine *machine)
+{
+	struct buf heads = BUF_INIT(0);
+	struct cid block;
+
+	files_list_heads(machine, &heads);
+	each_item (const struct top, head, &heads)
+		if (losses_find_healable(machine, &head->version, &block) &&
+		    should_hold(machine, &head->version))
+			judge_note_unfetched(head->name);
+	buf_deinit(&heads);
+}
+
 void sleep_for(int64_t duration)
 {
 	tell("all machines sleep for %s", duration_text(duration).s);
 	causes_note_outage();
 	time_skip(duration);
 	wait_for(AWAKE_TIME);
+	each_machine (machine)
+		if (is_member(machine) && peer_of(machine))
+			note_unfetched(machine);
 }
 
 /* ---- users ---- */

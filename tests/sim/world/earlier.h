@@ -1,0 +1,16 @@
+/* Searches the earlier versions for writes, as a user would. Only the director calls it. */
+#pragma once
+
+#include "tests/sim/world/files.h"
+
+/* Each machine reads its versions only once between two calls of this function. */
+void earlier_forget(void);
+
+/* Returns whether the running @reader finds @write in any folder NAME~versions. */
+bool earlier_is_in_versions(struct machine *reader, int write);
+
+/* Does the same, and also looks into files/~versions, which has the records of @reader. */
+bool earlier_is_in_history(struct machine *reader, int write);
+
+/* Returns whether any member finds @write in that way. */
+bool earlier_is_anywhere(int write);
