@@ -6,6 +6,21 @@
 #include "store/records.h"
 #include "store/status.h"
 
+/* A version that no other peer has gets a record, by which it is reported and can be brought back.
+ */
+static int record_unshared(struct store_txn *txn)
+{
+	struct note_place place = { 0 };
+	struct pin_row row;
+	struct note note;
+	int r = 0;
+
+	while (r == 0 && notes_next(txn, NOTE_UNSHARED, NULL, &place, &note) == 0)
+		if (pinset_find(txn, &note.cid, &row) == 0)
+			r = records_open_unshared(txn, row.serial);
+	return r;
+}
+
 static int make_current(struct store *store, const struct generation *fresh)
 {
 	struct generation *old;
@@ -21,6 +36,9 @@ static int make_current(struct store *store, const struct generation *fresh)
 	if (r < 0)
 		goto out_abort;
 	r = unpins_clear(txn);
+	if (r < 0)
+		goto out_abort;
+	r = record_unshared(txn);
 	if (r < 0)
 		goto out_abort;
 	r = notes_clear(txn);

@@ -276,7 +276,7 @@ static bool is_recordable(const struct pin *pin, const struct version_info *info
 }
 
 static int open_record(struct store_txn *txn, const struct pin_row *row, const struct pin *pin,
-		       const struct version_info *info)
+		       const struct version_info *info, bool takes_any_copy)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	struct version_record record = { .closed_ms = INT64_MAX,
@@ -296,7 +296,7 @@ static int open_record(struct store_txn *txn, const struct pin_row *row, const s
 		return r == -ENOENT ? 0 : r;
 	if (status.status == STATUS_PIN_ERROR && holes_is_usable(txn, &pin->cid))
 		status.since_ns = clock_now_ns();
-	else if (status.status != STATUS_PINNED)
+	else if (status.status != STATUS_PINNED && !(takes_any_copy && status.was_pinned))
 		return 0;
 	r = tally_get(txn, row->cid, row->cid_len, &tally);
 	if (r < 0 || has_open(&tally))
@@ -311,7 +311,8 @@ static int open_record(struct store_txn *txn, const struct pin_row *row, const s
 	return r < 0 ? r : tally_put(txn, &pin->cid, &tally);
 }
 
-int records_open(struct store_txn *txn, uint64_t serial)
+/* With @takes_any_copy, this peer need not be a holder. */
+static int open_if_present(struct store_txn *txn, uint64_t serial, bool takes_any_copy)
 {
 	struct version_info info;
 	struct pin_row row;
@@ -325,10 +326,20 @@ int records_open(struct store_txn *txn, uint64_t serial)
 	if (r == 0) {
 		version_info_read(&pin, &info);
 		if (is_recordable(&pin, &info) && !version_is_earlier(&info))
-			r = open_record(txn, &row, &pin, &info);
+			r = open_record(txn, &row, &pin, &info, takes_any_copy);
 	}
 	pin_deinit(&pin);
 	return r;
+}
+
+int records_open(struct store_txn *txn, uint64_t serial)
+{
+	return open_if_present(txn, serial, false);
+}
+
+int records_open_unshared(struct store_txn *txn, uint64_t serial)
+{
+	return open_if_present(txn, serial, true);
 }
 
 /* Returns why @record closes if its pin gets the value @after, which is NULL for a removal. */

@@ -730,6 +730,6 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
 	SCENARIO(text_files_are_no_database_because_of_their_names),
 	SCENARIO(a_reset_keeps_a_change_that_no_holder_has_yet),
-	KNOWN_FAULT(a_reset_keeps_the_offline_change_of_a_machine_without_copies, "is lost"),
+	SCENARIO(a_reset_keeps_the_offline_change_of_a_machine_without_copies),
 	{ NULL },
 };
