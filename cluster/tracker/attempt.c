@@ -508,6 +508,16 @@ static bool needs_survey(const struct op *op)
 	       (!cid_defined(&op->holes.frame) || !cid_equal(&op->check.base.cid, &op->cid));
 }
 
+/* Returns whether the fetch also passes blocks that the members have not denied. In an own version,
+ * a collection has probably deleted such a block, and the log sends it again before the retry. */
+static bool expects_holes(const struct op *op)
+{
+	const bool may_be_resent = op->holes.is_own && !op->holes.is_partial && !op->is_retry;
+
+	return needs_survey(op) ||
+	       (op->holes.may_pass && op->room.limit != FETCH_REFUSED && !may_be_resent);
+}
+
 static void start_walk(struct op *op)
 {
 	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid);
@@ -516,8 +526,7 @@ static void start_walk(struct op *op)
 	opt.patience_ms = patience_of(op);
 	opt.progress = on_walk_progress;
 	opt.holes = op->check.known_holes;
-	opt.expects_holes =
-	    op->holes.may_pass && (op->room.limit != FETCH_REFUSED || needs_survey(op));
+	opt.expects_holes = expects_holes(op);
 	op->holes.is_walking = true;
 	check_started(
 	    op, copy_check_walk(op->tracker, &opt, &op->check.base, on_fetched, op, &op->call));

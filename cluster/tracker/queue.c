@@ -124,6 +124,7 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	if (version_is_made(&version))
 		op->folder = hash_short(pin->name.p, pin->name.n) | 1;
 	op->is_of_files = version_is_of_files(&version) || version_has_any_keys(pin);
+	op->holes.is_own = peerid_equal(&version.author, &tracker->opt.self);
 	op->is_present = !version_is_earlier(&version);
 	op->proof = verified_proof(tracker, txn, row->serial, pin, status);
 	checks_get(txn, &op->cid, &record);
