@@ -8,6 +8,7 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/safety/dismissals.h"
+#include "content/content.h"
 #include "daemon/daemon_internal.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/folders.h"
@@ -300,11 +301,13 @@ bool files_has_problem(struct machine *machine, enum problem_kind kind)
 static int set_copies(struct daemon *daemon, void *text)
 {
 	struct buf lines = BUF_INIT(0);
+	struct copies_line *line;
 	int r;
 
 	need(copies_lines_parse(text, strlen(text), &lines, NULL) >= 0);
-	r = run_request(daemon, folder_copies_change_new(
-				    daemon->folders, item_at(struct copies_line, &lines, 0), 1));
+	line = item_at(struct copies_line, &lines, 0);
+	line->is_unstored = content_has_unstored(folders_content(daemon->folders), line->name);
+	r = run_request(daemon, folder_copies_change_new(daemon->folders, line, 1));
 	buf_deinit(&lines);
 	return r;
 }
