@@ -110,6 +110,10 @@ struct build {
 	 * After a failure, they say what is lacking. */
 	struct built current;
 	struct cid missing;
+	/* If that block is a lower shard of the folder @current: its level, which is otherwise 0,
+	 * and the hash of a name that belongs into it. */
+	unsigned missing_level;
+	uint64_t missing_hash;
 	struct cid_set counted; /* the blocks that build_count_work has seen in this pass */
 	int64_t excess_work;    /* the bytes of work that those blocks do not pay for */
 	/* For holes in files: zeros[h] is a full tree of height h whose file bytes are all zero.

@@ -251,6 +251,10 @@ static int update_slot(struct folder *folder, struct unixfs_entry *slot, unsigne
 		slots[unixfs_shard_index(unixfs_hash(slot->name, slot->name_len), level)] = *slot;
 	else if (slot->cid_len > 0)
 		r = read_slots(folder, slot, &bytes, slots);
+	if (block_is_missing(r) && level > 0 && !folder->stamps) {
+		folder->build->missing_level = level;
+		folder->build->missing_hash = edits->hash;
+	}
 	for (size_t i = 0, end = 0; r == 0 && i < n; i = end) {
 		const unsigned index = unixfs_shard_index(edits[i].hash, level);
 

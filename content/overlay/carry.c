@@ -167,6 +167,16 @@ static void empty_base(struct overlay *overlay, struct inode *folder)
 	folder->changed = redo_next(&overlay->log);
 }
 
+/* Commits the open batch with the conflict copies that job.before has got. */
+static int commit_copies(struct job *job, const struct carry_order *order)
+{
+	if (!job->follows_removed)
+		name_put_vector(job->overlay, job->change->name,
+				job->follows_unsafe ? VECTOR_OF_VERSION : VECTOR_OF_ORIGIN,
+				&job->before);
+	return overlay_commit(job->overlay, NULL, 0);
+}
+
 int carry_aside(struct job *job, struct inode *folder)
 {
 	struct overlay *overlay = job->overlay;
@@ -183,11 +193,7 @@ int carry_aside(struct job *job, struct inode *folder)
 	if (r < 0)
 		return r;
 	redo_put_inode(&overlay->log, ITEM_INODE, folder);
-	if (!job->follows_removed)
-		name_put_vector(overlay, job->change->name,
-				job->follows_unsafe ? VECTOR_OF_VERSION : VECTOR_OF_ORIGIN,
-				&job->before);
-	r = overlay_commit(overlay, NULL, 0);
+	r = commit_copies(job, NULL);
 	if (r == 0)
 		update_node(job, &old);
 	return r;
@@ -613,5 +619,82 @@ int carry_changes(struct job *job, const struct carry_order *order)
 	buf_deinit(&carry.visits);
 	byte_map_deinit(&carry.built);
 	cid_set_deinit(&carry.gone);
+	return r;
+}
+
+/* ---- a shard that is gone ---- */
+
+static bool is_in_missing_shard(const struct build *build, const char *name)
+{
+	const uint64_t hash = unixfs_hash(name, strlen(name));
+
+	for (unsigned level = 0; level < build->missing_level; level++)
+		if (unixfs_shard_index(hash, level) !=
+		    unixfs_shard_index(build->missing_hash, level))
+			return false;
+	return true;
+}
+
+/* Adds to @stems the units that have a change in the missing shard. Returns 1, 0 if one of them is
+ * a conflict copy, or -errno. So no entry is renamed again and again if many shards are gone. */
+static int find_blocked_units(struct carry *carry, struct byte_map *stems)
+{
+	const struct build *build = &carry->job->build;
+
+	map_each (item, carry->map, ITEM_ENTRY, build->current.number) {
+		const struct item *own = item; /* It differs for NAME.partial-ID. */
+		struct conflict_tag tag;
+		struct inode inode;
+
+		if (!is_in_missing_shard(build, item->name))
+			continue;
+		if (inode_find(carry->map, ITEM_INODE, entry_of(item).child, &inode)) {
+			own = entry_find(carry->map, build->current.number, inode.name);
+			if (!own || conflict_tag_find(own->name, &tag))
+				return 0;
+		}
+		if (byte_map_put(stems, own->name, unit_stem_length(own->name), carry) < 0)
+			return -ENOMEM;
+	}
+	return 1;
+}
+
+/* Returns as carry_out_of_shard. */
+static int plan_around_shard(struct carry *carry)
+{
+	struct byte_map stems = { 0 };
+	bool has_steps = false;
+	const int r = find_blocked_units(carry, &stems);
+
+	for (size_t i = 0; r == 1 && i < count_visits(carry); i++) {
+		const struct visit *visit = visit_at(carry, i);
+		const char *name = visit->item->name;
+
+		if (visit->entry.partial || !byte_map_get(&stems, name, unit_stem_length(name)) ||
+		    visit->item != entry_find(carry->map, carry->job->build.current.number, name))
+			continue;
+		carry->steps[i] = visit->entry.child
+				      ? (struct step){ .is_conflict = true, .is_compared = true }
+				      : (struct step){ .action = ACTION_DROP };
+		has_steps = true;
+	}
+	byte_map_deinit(&stems);
+	return r == 1 && !has_steps ? -EAGAIN : r;
+}
+
+int carry_out_of_shard(struct job *job)
+{
+	const struct carry_order order = { .target = &job->before, .commit = commit_copies };
+	struct map *present = map_snapshot(job->overlay->log.map);
+	struct carry carry = { .job = job, .order = &order, .map = present, .has_lock = true };
+	int r = subtree_list(present, job->change->name, &carry.visits);
+
+	carry.steps = calloc(count_visits(&carry) + 1, sizeof(*carry.steps));
+	r = r < 0 || !carry.steps ? -ENOMEM : plan_around_shard(&carry);
+	if (r == 1)
+		r = job_disown_previous(job) < 0 ? -EAGAIN : apply(&carry);
+	map_release(present);
+	free(carry.steps);
+	buf_deinit(&carry.visits);
 	return r;
 }

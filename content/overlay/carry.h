@@ -31,5 +31,10 @@ int carry_changes(struct job *job, const struct carry_order *order);
  * name, so that returning content heals it. Returns 0 or -errno. */
 int carry_aside(struct job *job, struct inode *folder);
 
+/* Takes the changes out of the shard that the build has missed, each with the other changes of its
+ * unit. Entries become conflict copies, and removals are dropped. Returns 1, 0 if other names do
+ * not help, -EAGAIN if the folder has changed meanwhile, or another -errno. */
+int carry_out_of_shard(struct job *job);
+
 /* Returns whether the bytes of the file @inode may differ from those of its base. */
 bool inode_has_new_bytes(const struct map *map, const struct inode *inode);

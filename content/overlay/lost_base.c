@@ -6,7 +6,8 @@
  * so it needs no answer of the members, which earlier releases cannot give.
  *   2. If the block belongs to a file, that becomes an unfinished draft. If it belongs to a
  *      subfolder, the changes in it become a conflict copy. The block must be lost, or a holder of
- *      the base must have answered.
+ *      the base must have answered. If a held base lacks only a shard of a folder, even of the top
+ *      folder, only the changes in that shard become conflict copies.
  *   3. If the block belongs to the top folder and is lost, the changes move onto any other safe
  *      version of the folder, or onto an empty folder.
  *
@@ -224,6 +225,11 @@ static int give_up_inode(struct job *job)
 
 /* ---- choosing the remedy ---- */
 
+static bool is_held(const struct job *job, const struct version_vector *base)
+{
+	return use_of(job, &base->cid) != NAME_LACKS && ask_is_safe(job->build.io, &base->cid) > 0;
+}
+
 /* Returns 1 if the overlay has changed, 0 if the changes have to wait, or -errno. */
 static int take_remedy(struct job *job, const struct inode *root, const struct version_vector *base,
 		       enum block_fate fate)
@@ -235,12 +241,11 @@ static int take_remedy(struct job *job, const struct inode *root, const struct v
 	if (r != 0 || fate == FATE_OPEN ||
 	    job->overlay->now_ms < job->change->missed_ms + PATIENCE_MS)
 		return r;
-	if (failed->number && (failed->number != root->number || !failed->is_folder)) {
-		if (fate == FATE_LOST || (use_of(job, &base->cid) != NAME_LACKS &&
-					  ask_is_safe(job->build.io, &base->cid) > 0))
-			return give_up_inode(job);
-		return 0;
-	}
+	r = job->build.missing_level > 0 && is_held(job, base) ? carry_out_of_shard(job) : 0;
+	if (r != 0)
+		return r;
+	if (failed->number && (failed->number != root->number || !failed->is_folder))
+		return fate == FATE_LOST || is_held(job, base) ? give_up_inode(job) : 0;
 	if (fate != FATE_LOST)
 		return 0;
 	r = is_version ? move_onto_head(job, base, false) : 0;

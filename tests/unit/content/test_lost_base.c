@@ -126,7 +126,7 @@ static void return_block(void)
 }
 
 struct listing {
-	char path[PATH_BYTES], lines[16][2 * PATH_BYTES];
+	char path[PATH_BYTES], lines[32][2 * PATH_BYTES];
 	size_t n;
 };
 
@@ -313,6 +313,57 @@ TEST(a_lost_subfolder_keeps_its_name_and_its_changes_become_a_conflict_copy)
 	put(here, "c", "ours");
 	lose("sub");
 	end_with("c=ours sub*/b=ours sub/a=old");
+}
+
+/* Stores a sharded @folder, which is "" or ends with a slash. Only "a" and @ret are in the shard
+ * that becomes @lost. */
+static void begin_sharded(const char *folder, char ret[PATH_BYTES])
+{
+	const unsigned slot = unixfs_shard_index(unixfs_hash("a", 1), 0);
+	char *name = stpcpy(ret, folder);
+	struct unixfs_entry entry;
+	struct unixfs block;
+	unsigned i = 0;
+
+	BEGIN("z");
+	for (strcpy(name, "a"); *name <= 'f'; ++*name)
+		put(here, ret, "old");
+	do
+		sprintf(name, "x%u", i++);
+	while (unixfs_shard_index(unixfs_hash(name, strlen(name)), 0) != slot);
+	put(here, ret, "old");
+	peer_store();
+	node_cid(node_at(folder), &lost);
+	osim_decode(lost.bytes, lost.len, &block);
+	do
+		assert_int_equal(1, unixfs_next(&block.entries, &entry));
+	while (entry.name_len != 2);
+	assert_int_equal(0, cid_from_bytes(entry.cid, entry.cid_len, &lost, NULL));
+}
+
+TEST(a_lost_shard_does_not_undo_the_removals_from_other_shards)
+{
+	char neighbour[PATH_BYTES];
+
+	begin_sharded("s/", neighbour);
+	remove_at(here, neighbour, false);
+	remove_at(here, "s/b", false);
+	remove_at(here, "s/c", false);
+	lose_block();
+	end_with("s/a=old s/d=old s/e=old s/f=old s/x219=old z=old");
+}
+
+TEST(only_the_changes_in_a_lost_shard_and_their_units_become_conflict_copies)
+{
+	char neighbour[PATH_BYTES];
+
+	begin_sharded("", neighbour);
+	put(here, "a", "ours");
+	put(here, "a-wal", "ours");
+	put(here, "b", "ours");
+	remove_at(here, "c", false);
+	lose_block();
+	end_with("a*-wal=ours a*=ours a=old b=ours d=old e=old f=old x219=old z=old");
 }
 
 static int is_baseless(void *arg, const struct change *change, const struct inode *draft)
