@@ -177,7 +177,9 @@ static int find_splits(struct census *census, bool is_in_step)
 
 		if (version_vector_is_empty(&pin->vector))
 			continue;
-		heads[n] = (struct head){ .vector = &pin->vector, .suffixed = pin->suffixed };
+		heads[n] = (struct head){ .vector = &pin->vector,
+					  .suffixed = pin->suffixed,
+					  .lacks_root = pin->lacks_root };
 		stamped[n++] = pin;
 	}
 	r = heads_find(heads, n, is_in_step);

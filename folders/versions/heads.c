@@ -136,8 +136,9 @@ static void join_related(struct head *pins, const struct index *index)
 }
 
 struct namesake {
-	const char *name; /* NULL if the pin is not grouped by its name */
-	size_t pin;
+	const char *name; /* NULL if the folder has no head */
+	size_t pin;       /* the head that stands for the folder */
+	size_t n_mergeable;
 };
 
 static int compare_namesakes(const void *a, const void *b)
@@ -145,8 +146,8 @@ static int compare_namesakes(const void *a, const void *b)
 	return strcmp(((const struct namesake *)a)->name, ((const struct namesake *)b)->name);
 }
 
-/* Groups the unrelated heads that have the same name. A folder with several heads is left out until
- * they are merged, because the merge can change its name. */
+/* Groups the unrelated heads that have the same name. A folder with several mergeable heads is left
+ * out until they are merged, because the merge can change its name. */
 static int join_namesakes(struct head *pins, size_t n)
 {
 	struct namesake *namesakes = calloc(n + 1, sizeof(*namesakes));
@@ -155,17 +156,21 @@ static int join_namesakes(struct head *pins, size_t n)
 	if (!namesakes)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		const size_t first = folder_of(pins, i);
+		struct namesake *folder = &namesakes[folder_of(pins, i)];
 
-		if (first != i)
-			namesakes[first].name = NULL;
-		else if (!heads_is_covered(pins, i) && !pins[i].suffixed &&
-			 !version_vector_has_origin(pins[i].vector))
-			namesakes[i] = (struct namesake){ pins[i].vector->name, i };
+		if (heads_is_covered(pins, i) || (folder->name && pins[i].lacks_root))
+			continue;
+		folder->name = pins[i].vector->name;
+		folder->pin = i;
+		folder->n_mergeable += !pins[i].lacks_root;
 	}
-	for (size_t i = 0; i < n; i++)
-		if (namesakes[i].name)
+	for (size_t i = 0; i < n; i++) {
+		const struct head *head = &pins[namesakes[i].pin];
+
+		if (namesakes[i].name && namesakes[i].n_mergeable <= 1 && !head->suffixed &&
+		    !version_vector_has_origin(head->vector))
 			namesakes[kept++] = namesakes[i];
+	}
 	qsort(namesakes, kept, sizeof(*namesakes), compare_namesakes);
 	for (size_t i = 1; i < kept; i++)
 		if (compare_namesakes(&namesakes[i - 1], &namesakes[i]) == 0)

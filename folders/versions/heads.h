@@ -18,6 +18,7 @@ struct head {
 	/* files/ lists this pin only as NAME~CID, because a newer pin called NAME was removed. Such
 	 * a pin is not grouped with other heads by its name. */
 	bool suffixed;
+	bool lacks_root; /* The first block is lost, so no merge with this pin is pending. */
 
 	/* Result: the array index of a head that covers this pin, or the pin's own index if it
 	 * is a head. */
@@ -37,7 +38,7 @@ struct head {
  *   - A head whose folder began as a pin without a version vector, such as a pin made by another
  *     program.
  *   - A head that is related to another head. The two have to be merged first, and that merge can
- *     give the folder another name.
+ *     give the folder another name. No head waits for one with head.lacks_root.
  *   - A head with head.suffixed.
  *
  * The running time is O(w log w), where w is the total number of entries in all vectors. It is

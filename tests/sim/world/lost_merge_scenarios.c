@@ -272,6 +272,27 @@ static void an_older_head_takes_the_name_from_one_whose_root_is_lost(void)
 	settle();
 }
 
+static void a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_apart(void)
+{
+	int plan, train;
+
+	set_up_cluster(3);
+	unplug(carol);
+	train = save(carol, "trip/train.txt");
+	plan = save(alice, "trip/plan.txt");
+	expect_within(MINUTE, bob, "trip/plan.txt", plan);
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	wait_for(MINUTE);
+	save(alice, "trip/bus.txt");
+	await_name(alice, "", "trip~");
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/train.txt", train);
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -284,5 +305,6 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_head_whose_root_is_lost_can_be_removed),
 	SCENARIO(a_folder_without_stamps_comes_back_if_its_root_is_lost),
 	SCENARIO(an_older_head_takes_the_name_from_one_whose_root_is_lost),
+	SCENARIO(a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_apart),
 	{ NULL },
 };
