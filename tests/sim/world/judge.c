@@ -382,8 +382,10 @@ void judge_note_hole(const struct top *head)
 {
 	struct buf unreadable = BUF_INIT(0);
 
+	/* After forgetting, the version that is kept for a lost root can be merged in doubt. */
 	each_item (const struct cid, root, &set_aside)
-		if (cid_equal(root, &head->version) && !has_destruction && !restored)
+		if (cid_equal(root, &head->version) && !has_destruction && !restored &&
+		    !places_is_among(&forgetting_ever, head->name))
 			return;
 	if (losses_is_gone(&head->version)) {
 		places_exempt(head->name);
