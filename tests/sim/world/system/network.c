@@ -227,11 +227,16 @@ static int64_t tcp_ready_at(const struct descriptor *descriptor, uint32_t events
 	return packet ? arrival(tcp, packet) : NEVER;
 }
 
+/* A stream has no gaps, so a packet that has overtaken a lost one is lost too. */
 static void drop_packets_under_way(struct tcp *to)
 {
-	list_each_entry_safe (struct packet, packet, &to->inbox, item)
-		if (arrival(to, packet) > time_running())
+	bool is_lost = false;
+
+	list_each_entry_safe (struct packet, packet, &to->inbox, item) {
+		is_lost |= arrival(to, packet) > time_running();
+		if (is_lost)
 			drop(packet);
+	}
 }
 
 /* Ends the connection of @tcp, and frees it. A machine without power sends nothing more. */
