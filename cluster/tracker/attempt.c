@@ -509,10 +509,10 @@ static bool needs_survey(const struct op *op)
 }
 
 /* Returns whether the fetch also passes blocks that the members have not denied. In an own version,
- * a collection has probably deleted such a block, and the log sends it again before the retry. */
+ * a collection has probably deleted such a block, and the log sends it again. */
 static bool expects_holes(const struct op *op)
 {
-	const bool may_be_resent = op->holes.is_own && !op->holes.is_partial && !op->is_retry;
+	const bool may_be_resent = op->holes.is_own && !op->holes.is_partial;
 
 	return needs_survey(op) ||
 	       (op->holes.may_pass && op->room.limit != FETCH_REFUSED && !may_be_resent);

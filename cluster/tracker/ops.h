@@ -130,7 +130,7 @@ struct op_holes {
 	bool is_partial;      /* They come from a survey. */
 	bool is_only_damaged; /* This peer has had each of them. */
 	bool was_whole;
-	bool is_own;      /* This peer has written the version. */
+	bool is_own;      /* This peer has just written the version. */
 	bool may_pass;    /* A fetch continues around holes. */
 	bool asks;        /* A stalled walk asks the members (mending.h). */
 	struct cid frame; /* Kubo pins this CID in place of the root, unless it is undefined. */

@@ -21,6 +21,7 @@
 /* The search for first attempts pauses for PAUSE_MS, plus PAUSE_SHARE times its own duration. */
 #define PAUSE_MS 500
 #define PAUSE_SHARE 20
+#define RESEND_S 30 /* The log sends the lost blocks of a new version again within this time. */
 #define CLOCK_SET_MS 2000 /* A clock that was set back by less only delays retries slightly. */
 
 void queue_init(struct tracker *tracker)
@@ -124,7 +125,9 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	if (version_is_made(&version))
 		op->folder = hash_short(pin->name.p, pin->name.n) | 1;
 	op->is_of_files = version_is_of_files(&version) || version_has_any_keys(pin);
-	op->holes.is_own = peerid_equal(&version.author, &tracker->opt.self);
+	op->holes.is_own = peerid_equal(&version.author, &tracker->opt.self) &&
+			   version.stored <= clock_now_s() + RESEND_S &&
+			   version.stored >= clock_now_s() - RESEND_S;
 	op->is_present = !version_is_earlier(&version);
 	op->proof = verified_proof(tracker, txn, row->serial, pin, status);
 	checks_get(txn, &op->cid, &record);
