@@ -180,6 +180,14 @@ struct search {
 	bool best_is_readable;
 };
 
+/* The status of such a copy says nothing about its blocks until they have been checked. */
+static bool has_lost_only_its_pin(const struct store_txn *txn, const struct cid *cid)
+{
+	struct check_record record;
+
+	return checks_get(txn, cid, &record) == 0 && record.has_lost_pin;
+}
+
 /* Returns whether the copy of @entry is probably whole, or usable. A damaged copy counts while its
  * check is running. */
 static bool is_readable(const struct store_txn *txn, const struct history_entry *entry,
@@ -190,7 +198,7 @@ static bool is_readable(const struct store_txn *txn, const struct history_entry 
 	if (entry->copy == HISTORY_COMPLETE && entry->state != HISTORY_LAST_VERSION)
 		return true;
 	if (holes_get_copy(txn, cid, &copy) < 0)
-		return entry->copy != HISTORY_NO_COPY;
+		return entry->copy != HISTORY_NO_COPY || has_lost_only_its_pin(txn, cid);
 	return entry->copy != HISTORY_NO_COPY && copy.has_root &&
 	       (copy.is_usable || copy.was_whole);
 }
@@ -293,7 +301,8 @@ static bool had_copy(const struct store_txn *txn, const struct cid *cid)
 	if (holes_get_copy(txn, cid, &copy) == 0 && copy.has_root && copy.is_surveyed)
 		return copy.is_usable || copy.was_whole;
 	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-	       (status.status == STATUS_PINNED || status.was_pinned);
+	       (status.status == STATUS_PINNED || status.was_pinned ||
+		has_lost_only_its_pin(txn, cid));
 }
 
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,

@@ -191,7 +191,24 @@ static void content_that_was_added_stays_until_raft_has_decided_about_its_pin(vo
 	expect_block(alice, &added, false);
 }
 
+static void a_loss_of_pins_does_not_bring_back_an_earlier_version(void)
+{
+	share_a_folder(2);
+	save(alice, "trip/plan.txt");
+	settle();
+	stop(alice);
+	wait_for(5 * MINUTE);
+	for (int i = 0; i < 10; i++) {
+		lose_pins(bob, false);
+		collect_through_peer(bob);
+		look(bob, "trip/plan.txt");
+		wait_for(MINUTE);
+	}
+	settle();
+}
+
 const struct scenario rescue_scenarios[] = {
+	SCENARIO(a_loss_of_pins_does_not_bring_back_an_earlier_version),
 	SCENARIO(the_history_is_pinned_again_each_time_that_kubo_loses_its_pins),
 	SCENARIO(a_collection_restores_lost_pins_that_the_peer_has_not_noticed_yet),
 	SCENARIO(a_collection_restores_a_lost_pin_whose_status_is_not_stored_yet),
