@@ -279,7 +279,10 @@ int job_outlive_base(struct job *job, int failure)
 		publish_state_move(PUBLISH_BLOCK_MISSED, &change->publish);
 		return 0;
 	}
-	r = name_read_vector(job->overlay, change->name, VECTOR_OF_ORIGIN, &base);
+	/* A flush that was interrupted has already made the pending version the base. */
+	r = name_read_vector(job->overlay, change->name, VECTOR_OF_VERSION, &base);
+	if (r == 0 && !(cid_defined(&base.cid) && cid_equal(&base.cid, &root.base.cid)))
+		r = name_read_vector(job->overlay, change->name, VECTOR_OF_ORIGIN, &base);
 	if (r == 0)
 		r = take_remedy(job, &root, &base, fate);
 	version_vector_deinit(&base);

@@ -56,6 +56,29 @@ static void changes_whose_base_has_expired_follow_a_rename_of_their_folder(void)
 	expect_file("trip", NO_WRITE);
 }
 
+static void changes_move_onto_the_present_version_after_a_crash_in_a_flush(void)
+{
+	struct cid root;
+
+	share_with_a_laptop();
+	save(bob, "trip/hotel.txt");
+	wait_for_pin(alice, MINUTE);
+	remove_file(bob, "trip/hotel.txt");
+	sync_files(bob);
+	bob->syncs_until_freeze = 1;
+	wait_for(STORE_TIME);
+	kill_pinfs(bob);
+	root = block_of(alice, "trip");
+	save(alice, "trip/map.txt");
+	wait_for(STORE_TIME);
+	destroy_block(&root);
+	notice_damage();
+	wait_for(5 * MINUTE);
+	settle();
+	expect_file("trip/hotel.txt", NO_WRITE);
+	expect_conflicts(0);
+}
+
 static void changes_of_a_folder_that_has_ended_move_onto_an_empty_folder(void)
 {
 	int hotel;
@@ -248,6 +271,7 @@ static void a_reset_keeps_the_changes_that_no_holder_has_copied(void)
 const struct scenario lost_base_scenarios[] = {
 	SCENARIO(changes_whose_base_has_expired_move_onto_the_present_version),
 	SCENARIO(changes_whose_base_has_expired_follow_a_rename_of_their_folder),
+	SCENARIO(changes_move_onto_the_present_version_after_a_crash_in_a_flush),
 	SCENARIO(changes_of_a_folder_that_has_ended_move_onto_an_empty_folder),
 	SCENARIO(a_laptop_that_is_only_offline_keeps_its_changes_on_their_base),
 	SCENARIO(changes_that_wait_for_their_base_can_be_copied_and_discarded),
