@@ -11,7 +11,7 @@
 #include "content/task.h"
 #include "content/threads.h"
 #include "ipfs/kubo_damage.h"
-#include "store/holes.h"
+#include "store/hearsay.h"
 #include "types/cid_block.h"
 #include "types/unixfs_index.h"
 #include "util/clock.h"
@@ -31,30 +31,41 @@
 
 /* ---- holes ---- */
 
-enum block_hole block_hole(struct content *content, const struct cid *cid)
+/* Returns the result of hearsay_find_hole. */
+static int find_hole(struct content *content, const struct cid *cid, struct hole_facts *ret)
 {
-	struct hole_facts facts;
 	struct store_txn *txn;
 	int r;
 
 	if (atomic_load(&content->blocks.has_no_holes) || store_read(content->store, &txn) < 0)
-		return BLOCK_NO_HOLE;
-	r = holes_find(txn, cid, &facts);
+		return -ENOENT;
+	r = hearsay_find_hole(txn, cid, ret);
 	store_read_end(txn);
-	if (r < 0)
+	return r;
+}
+
+enum block_hole block_hole(struct content *content, const struct cid *cid)
+{
+	struct hole_facts facts;
+
+	if (find_hole(content, cid, &facts) < 0)
 		return BLOCK_NO_HOLE;
 	return facts.is_accepted ? BLOCK_ACCEPTED_HOLE : BLOCK_AWAITED_HOLE;
 }
 
-/* Returns whether other nodes are asked for a block that Kubo lacks. Sets block->is_hole. */
+/* Returns whether other nodes are asked for a block that Kubo lacks. Sets block->is_hole. Hearsay
+ * never skips the search, because the holder may have the block again. */
 static bool goes_remote(struct block *block)
 {
+	struct hole_facts facts = { .is_accepted = false };
 	struct cid cid;
+	const bool is_own = cid_from_bytes(block->cid, block->cid_len, &cid, NULL) == 0 &&
+			    find_hole(block->content, &cid, &facts) == 0;
 
-	block->is_hole = cid_from_bytes(block->cid, block->cid_len, &cid, NULL) == 0 &&
-			 block_hole(block->content, &cid) == BLOCK_ACCEPTED_HOLE;
+	block->is_hole = facts.is_accepted;
 	return block->reach <= BLOCK_SOON &&
-	       !(block->is_hole && clock_mono_ms() < block->content->blocks.skips_holes_ms);
+	       !(is_own && block->is_hole &&
+		 clock_mono_ms() < block->content->blocks.skips_holes_ms);
 }
 
 /* ---- requests ---- */

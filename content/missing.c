@@ -5,7 +5,7 @@
 
 #include "content/blocks.h"
 #include "content/internal.h"
-#include "store/holes.h"
+#include "store/hearsay.h"
 #include "types/hash.h"
 
 /* The number of blocks whose links one run of a task searches. */
@@ -25,7 +25,7 @@ bool missing_is_possible(struct content *content)
 		return false;
 	r = store_read(content->store, &txn);
 	if (r == 0) {
-		r = holes_next_copy(txn, &first, &copy);
+		r = hearsay_get(txn).len > 0 ? 0 : holes_next_copy(txn, &first, &copy);
 		store_read_end(txn);
 	}
 	if (r != -ENOENT)
@@ -40,6 +40,7 @@ bool missing_is_hole(struct content *content, const struct cid *block)
 
 uint64_t missing_hash(struct content *content, const struct cid *pin)
 {
+	struct bulletin_copy heard;
 	struct hole_list holes;
 	struct store_txn *txn;
 	struct hole hole;
@@ -50,6 +51,9 @@ uint64_t missing_hash(struct content *content, const struct cid *pin)
 	holes_list(txn, pin, &holes);
 	while (holes_next(&holes, &hole))
 		sum += hash_short(hole.cid, hole.cid_len);
+	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &heard);)
+		if (cid_equal(&heard.cid, pin))
+			sum += hash_short(heard.holes.data, heard.holes.len);
 	store_read_end(txn);
 	return sum;
 }
@@ -70,7 +74,7 @@ static int queue_links(struct content_task *task, struct unixfs *block)
 		return r;
 	while (r >= 0 && unixfs_next(&block->entries, &link) == 1) {
 		if (cid_from_bytes(link.cid, link.cid_len, &cid, NULL) < 0 ||
-		    (cid_codec(&cid) == CODEC_RAW && holes_find(txn, &cid, &facts) < 0))
+		    (cid_codec(&cid) == CODEC_RAW && hearsay_find_hole(txn, &cid, &facts) < 0))
 			continue;
 		r = cid_set_add(&queue->shards, &cid);
 		if (r == 0)
@@ -83,20 +87,23 @@ static int queue_links(struct content_task *task, struct unixfs *block)
 	return r < 0 ? r : 0;
 }
 
-/* Searches one block, for which its parent states @size bytes. Only holes are fetched. */
+/* Searches one block, for which its parent states @size bytes. A peer without a copy must fetch the
+ * blocks above a hole too, but spends only one timeout on them. */
 static int search_block(struct content_task *task, const struct cid *cid, uint64_t size)
 {
 	const enum block_hole hole = block_hole(task->content, cid);
+	const int64_t spent_ms = task->content->overlay.now_ms - task->began_ms;
+	const bool fetches = hole != BLOCK_NO_HOLE ||
+			     (cid_codec(cid) == CODEC_DAG_PB && spent_ms < CONTENT_TIMEOUT_MS);
 	struct unixfs block;
 	int r;
 
 	if (hole == BLOCK_NO_HOLE && size > 0 && size == task->progress.leaf_size)
 		return 0;
 	/* Holes have kept arriving, so the transfer has resumed, and need not end before a read. */
-	if (hole == BLOCK_AWAITED_HOLE &&
-	    task->content->overlay.now_ms - task->began_ms > (int64_t)2 * CONTENT_TIMEOUT_MS)
+	if (hole == BLOCK_AWAITED_HOLE && spent_ms > (int64_t)2 * CONTENT_TIMEOUT_MS)
 		return 0;
-	r = block_get(task, cid, hole == BLOCK_NO_HOLE ? BLOCK_IN_KUBO : BLOCK_ANYWHERE, &block);
+	r = block_get(task, cid, fetches ? BLOCK_ANYWHERE : BLOCK_IN_KUBO, &block);
 	if (hole == BLOCK_NO_HOLE && r < 0 && r != -ENOMEM && r != -EIO)
 		return task_may_wait(task);
 	if (r != 0 || block.type != UNIXFS_FILE || block.opaque)

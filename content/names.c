@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "content/internal.h"
+#include "store/holes.h"
 #include "store/last_versions.h"
 #include "store/pinset.h"
 #include "store/timeline.h"
@@ -353,10 +354,13 @@ static int find_present(struct content *content, const struct store_txn *txn, co
 	struct cached_name *cached =
 	    &content->names.cached[hash_short(name, strlen(name)) % NAMES_CACHED];
 	const struct store_info *info = store_info(txn);
+	/* A lost root changes which head has the name. The two kinds of revision never coincide. */
+	const uint64_t revision =
+	    atomic_load(&content->blocks.has_no_holes) ? info->revision : ~holes_revision(txn);
 	int r;
 
 	*ret = cached;
-	if (cached->revision != 0 && cached->revision == info->revision &&
+	if (cached->revision != 0 && cached->revision == revision &&
 	    strcmp(cached->name, name) == 0)
 		return 0;
 	cached->revision = 0;
@@ -365,7 +369,7 @@ static int find_present(struct content *content, const struct store_txn *txn, co
 	 * revision. */
 	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(cached->name)) {
 		strcpy(cached->name, name);
-		cached->revision = info->revision;
+		cached->revision = revision;
 	}
 	return r;
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/holes.h"
+#include "store/hearsay.h"
 #include "store/notes.h"
 #include "store/pinset.h"
 #include "util/array.h"
@@ -260,7 +260,7 @@ static bool is_lost(const struct store_txn *txn, const struct cid *root)
 {
 	struct hole_facts facts;
 
-	return holes_find(txn, root, &facts) == 0 && facts.is_lost;
+	return hearsay_find_hole(txn, root, &facts) >= 0 && facts.is_lost;
 }
 
 /* Fills @resolved->heads. @vectors belong to the first @n present pins. */

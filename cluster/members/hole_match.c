@@ -87,7 +87,8 @@ static void on_searched(void *arg, const uint8_t *supplies, size_t n)
 	if (has_one && is_own(match))
 		tracker_retry_holes(match->cluster->tracker);
 	else if (has_one)
-		supply_send_news(match->cluster, &match->holder);
+		supply_send_news(match->cluster, &match->holder,
+				 &(struct rpc_holes_request){ .has_news = true });
 	for (size_t i = 0; i < n; i++)
 		lacks_all &= supply_denies(supplies[i]);
 	match->request.first += n;

@@ -289,7 +289,8 @@ static void ignore_answers(void *arg, struct survey_peer *members, size_t n)
 {
 }
 
-void supply_send_news(struct cluster *cluster, const struct peerid *peer)
+void supply_send_news(struct cluster *cluster, const struct peerid *peer,
+		      const struct rpc_holes_request *news)
 {
 	struct survey_call call = { .service = "PinTracker",
 				    .method = "Holes",
@@ -299,7 +300,6 @@ void supply_send_news(struct cluster *cluster, const struct peerid *peer)
 	int r = cluster->closing ? -ECANCELED : buf_append(&call.peers, peer, sizeof(*peer));
 
 	if (r == 0)
-		r = rpc_holes_request_encode(&(struct rpc_holes_request){ .has_news = true },
-					     &call.argument);
+		r = rpc_holes_request_encode(news, &call.argument);
 	survey_start(cluster->surveys, &call, r);
 }

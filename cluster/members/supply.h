@@ -56,5 +56,6 @@ enum block_reach {
 bool supply_find_block(struct cluster *cluster, const struct cid *block,
 		       void (*done)(void *arg, enum block_reach reach), void *arg);
 
-/* Tells @peer, which has the method, to ask about its holes again. */
-void supply_send_news(struct cluster *cluster, const struct peerid *peer);
+/* Sends @news to @peer, which has the method, and ignores the answer. */
+void supply_send_news(struct cluster *cluster, const struct peerid *peer,
+		      const struct rpc_holes_request *news);

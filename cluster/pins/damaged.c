@@ -73,6 +73,50 @@ bool damaged_is_version(const struct store_txn *txn, uint64_t serial)
 	       copy.is_version && copy.n_holes > 0;
 }
 
+/* ---- hearsay ---- */
+
+bool damaged_read_remote_pin(const struct store_txn *txn, const struct cid *cid, struct pin *ret)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	       status.status == STATUS_REMOTE && !status_was_pinned(&status) &&
+	       pinset_decode(&row, ret, NULL) == 0;
+}
+
+int damaged_each_heard(const struct store_txn *txn,
+		       int (*each)(void *arg, const struct bulletin_copy *copy,
+				   struct hole_list holes),
+		       void *arg)
+{
+	struct bulletin rest = hearsay_get(txn);
+	struct buf list = BUF_INIT(0);
+	struct bulletin_copy copy;
+	struct bulletin_hole hole;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	while (r == 0 && bulletin_next_copy(&rest, &copy)) {
+		pin_reset(&pin);
+		if (!copy.is_present || !damaged_read_remote_pin(txn, &copy.cid, &pin) ||
+		    version_pin_is_earlier(&pin))
+			continue;
+		buf_reset(&list);
+		while (r == 0 && bulletin_next_hole(&copy.holes, &hole))
+			r = holes_append(&list, &(struct hole){ .cid = hole.cid.bytes,
+								.cid_len = hole.cid.len,
+								.path = hole.path,
+								.path_len = hole.path_len });
+		if (r == 0)
+			r = each(arg, &copy, holes_in(list.data, list.len));
+	}
+	pin_deinit(&pin);
+	buf_deinit(&list);
+	return r;
+}
+
 /* ---- lines ---- */
 
 struct lines {
@@ -101,24 +145,35 @@ int damaged_write_stored(const struct cid *cid, const char *error, size_t n, str
 	return write_line(cid, block, path, out);
 }
 
-static int write_holes(void *arg, const struct partial_copy *copy)
+static int write_holes(const struct lines *lines, const struct cid *copy, struct hole_list holes)
 {
-	const struct lines *lines = arg;
-	struct hole_list holes;
 	char path[PATH_MAX];
 	struct hole hole;
 	struct cid block;
 	int r = 0;
 
-	holes_list(lines->txn, &copy->cid, &holes);
 	while (r == 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
 		snprintf(path, sizeof(path), "%.*s", (int)hole.path_len, hole.path);
-		r = write_line(&copy->cid, cid_text(&block).s, path, lines->out);
+		r = write_line(copy, cid_text(&block).s, path, lines->out);
 		if (lines->out->len >= LINES_MAX_BYTES)
 			break;
 	}
 	return r;
+}
+
+static int write_own(void *arg, const struct partial_copy *copy)
+{
+	const struct lines *lines = arg;
+	struct hole_list holes;
+
+	holes_list(lines->txn, &copy->cid, &holes);
+	return write_holes(lines, &copy->cid, holes);
+}
+
+static int write_heard(void *lines, const struct bulletin_copy *copy, struct hole_list holes)
+{
+	return write_holes(lines, &copy->cid, holes);
 }
 
 static int write_failed_pins(const struct store_txn *txn, struct buf *out)
@@ -144,9 +199,9 @@ static int write_failed_pins(const struct store_txn *txn, struct buf *out)
 int damaged_write_lines(const struct store_txn *txn, struct buf *out)
 {
 	struct lines lines = { txn, out };
-	int r = 0;
+	int r = damaged_each_heard(txn, write_heard, &lines);
 
 	for (enum damaged_role role = 0; r == 0 && role < DAMAGED_UNUSED; role++)
-		r = damaged_each_copy(txn, role, write_holes, &lines);
+		r = damaged_each_copy(txn, role, write_own, &lines);
 	return r < 0 ? r : write_failed_pins(txn, out);
 }

@@ -1,12 +1,14 @@
 /*
- * Lists the holes of this peer's copies (store/holes.h), for status/damaged. For a damaged pin
- * without a partial copy, as after an upgrade, the stored error text names the first bad block.
+ * Lists the holes of this peer's copies (store/holes.h) and of its hearsay, for status/damaged. For
+ * a damaged pin without a partial copy, as after an upgrade, the stored error text names the first
+ * bad block.
  *
  * The module has no state. Any thread may call it.
  */
 #pragma once
 
-#include "store/holes.h"
+#include "store/hearsay.h"
+#include "types/pin.h"
 #include "util/buf.h"
 
 /* What a partial copy belongs to, in the order of status/damaged. */
@@ -21,6 +23,15 @@ enum damaged_role {
  * -errno. */
 int damaged_each_copy(const struct store_txn *txn, enum damaged_role role,
 		      int (*each)(void *arg, const struct partial_copy *copy), void *arg);
+
+/* Reads the pin @cid into the empty @ret. Returns false unless only other peers hold it. */
+bool damaged_read_remote_pin(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
+
+/* Works like damaged_each_copy for the present versions whose holes are known only by hearsay. */
+int damaged_each_heard(const struct store_txn *txn,
+		       int (*each)(void *arg, const struct bulletin_copy *copy,
+				   struct hole_list holes),
+		       void *arg);
 
 /* Returns whether the pin @serial is a version with a partial copy, which losses.h reports. */
 bool damaged_is_version(const struct store_txn *txn, uint64_t serial);

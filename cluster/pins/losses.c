@@ -33,7 +33,13 @@ struct report {
 
 /* A present version that has holes. */
 struct folder {
-	const struct partial_copy *copy;
+	const struct cid *cid;
+	struct hole_list holes;
+	bool has_root;
+	bool is_settled;     /* The copy is usable, and no reachable machine has a missing file. */
+	unsigned n_machines; /* The machines with the other files, or 0 if that is unknown. */
+	const struct peerid *awaited; /* the first of @n_awaited members */
+	size_t n_awaited;
 	char name[NAME_FOLDER_MAX + 1];
 	bool is_alone; /* No other present pin has the name. */
 };
@@ -62,7 +68,7 @@ static int read_folder(const struct store_txn *txn, struct folder *folder)
 	int r;
 
 	pin_init(&pin);
-	r = pinset_read(txn, &folder->copy->cid, &pin, NULL);
+	r = pinset_read(txn, folder->cid, &pin, NULL);
 	if (r == 0) {
 		name_shown(escaped, name_folder(pin.name.p, pin.name.n, escaped), folder->name);
 		folder->is_alone = history_resolve(txn, escaped, NULL, &resolved) == 0 &&
@@ -73,23 +79,21 @@ static int read_folder(const struct store_txn *txn, struct folder *folder)
 	return r;
 }
 
-/* Finds the files of @copy that belong in a problem of @kind. A hole that this peer has never had,
- * and that may still come, is only awaited. */
-static int find_files(const struct store_txn *txn, const struct cid *copy, enum problem_kind kind,
+/* Finds the files with @holes that belong in a problem of @kind. A hole that the holder has never
+ * had, and that may still come, is only awaited. */
+static int find_files(const struct store_txn *txn, struct hole_list holes, enum problem_kind kind,
 		      struct files *ret)
 {
 	struct byte_map paths = { 0 };
 	struct hole_facts facts;
-	struct hole_list holes;
 	struct hole hole;
 	struct cid block;
 	int r = 0;
 
 	*ret = (struct files){ .are_lost = true };
-	holes_list(txn, copy, &holes);
 	while (r == 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
-		holes_find(txn, &block, &facts);
+		hearsay_find_hole(txn, &block, &facts);
 		if ((facts.is_lost || facts.was_present) != (kind == PROBLEM_FILES_MISSING))
 			continue;
 		ret->are_lost &= facts.is_lost;
@@ -106,58 +110,77 @@ static int find_files(const struct store_txn *txn, const struct cid *copy, enum 
 
 static int report_files(struct report *report, const struct folder *folder, enum problem_kind kind)
 {
-	const struct partial_copy *copy = folder->copy;
 	struct problems *problems = report->problems;
-	struct verdict_summary members;
 	struct files files;
 	bool is_inner;
-	const int r = find_files(report->txn, &copy->cid, kind, &files);
+	const int r = find_files(report->txn, folder->holes, kind, &files);
 
 	if (r < 0 || files.n == 0)
 		return r;
 	is_inner = files.named[0].path_len > 0;
-	verdicts_describe(report->cluster, &copy->cid, &members);
 	problems_add(problems, kind, fact_text("name", folder->name),
-		     fact_text("cid", cid_text(&copy->cid).s), fact_number("files", files.n),
+		     fact_text("cid", cid_text(folder->cid).s), fact_number("files", files.n),
 		     fact_number("more", files.n > PATHS_MAX ? files.n - PATHS_MAX : 0),
-		     fact_flag("lost", files.are_lost), fact_flag("whole", !copy->has_root));
+		     fact_flag("lost", files.are_lost), fact_flag("whole", !folder->has_root));
 	for (size_t i = 0; i < files.n && i < PATHS_MAX; i++)
 		problems_add_item(problems,
 				  fact_text("paths", path_of(folder->name, &files.named[i]).s));
-	for (size_t i = 0; !files.are_lost && i < members.n_awaited && i < VERDICT_NAMED_MAX; i++)
-		problems_add_item(problems, fact_peer("peers", &members.awaited[i]));
-	if (is_inner && copy->is_surveyed)
-		problems_add_fact(problems,
-				  fact_number("machines", 1 + members.n_whole + members.n_usable));
+	for (size_t i = 0; !files.are_lost && i < folder->n_awaited && i < VERDICT_NAMED_MAX; i++)
+		problems_add_item(problems, fact_peer("peers", &folder->awaited[i]));
+	if (is_inner && folder->n_machines > 0)
+		problems_add_fact(problems, fact_number("machines", folder->n_machines));
 	/* No removal is advised if the path may show another version, or if a reachable machine has
 	 * the file. */
-	if (folder->is_alone && copy->is_usable && !members.is_offered && members.n_whole == 0)
+	if (folder->is_alone && folder->is_settled)
 		problems_add_fact(problems,
 				  fact_text("path", path_of(folder->name, &files.named[0]).s));
 	return 0;
 }
 
-static int report_present(void *arg, const struct partial_copy *copy)
+static int report_folder(struct report *report, struct folder *folder)
 {
-	struct report *report = arg;
-	struct folder folder = { .copy = copy };
-	struct hole_list holes;
+	struct hole_list holes = folder->holes;
 	struct hole hole;
 	struct cid block;
 	int r = 0;
 
 	report->has_versions = true;
-	holes_list(report->txn, &copy->cid, &holes);
 	while (r >= 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
 		r = cid_set_add(&report->present_holes, &block);
 	}
 	if (r < 0 || ++report->n_present > NAMES_MAX)
 		return r < 0 ? r : 0;
-	r = read_folder(report->txn, &folder);
+	r = read_folder(report->txn, folder);
 	if (r == 0)
-		r = report_files(report, &folder, PROBLEM_FILES_MISSING);
-	return r < 0 ? r : report_files(report, &folder, PROBLEM_FILES_AWAITED);
+		r = report_files(report, folder, PROBLEM_FILES_MISSING);
+	return r < 0 ? r : report_files(report, folder, PROBLEM_FILES_AWAITED);
+}
+
+static int report_present(void *arg, const struct partial_copy *copy)
+{
+	struct folder folder = { .cid = &copy->cid, .has_root = copy->has_root };
+	struct verdict_summary members;
+	struct report *report = arg;
+
+	holes_list(report->txn, &copy->cid, &folder.holes);
+	verdicts_describe(report->cluster, &copy->cid, &members);
+	folder.is_settled = copy->is_usable && !members.is_offered && members.n_whole == 0;
+	folder.n_machines = copy->is_surveyed ? 1 + members.n_whole + members.n_usable : 0;
+	folder.awaited = members.awaited;
+	folder.n_awaited = members.n_awaited;
+	return report_folder(report, &folder);
+}
+
+static int report_heard(void *report, const struct bulletin_copy *copy, struct hole_list holes)
+{
+	return report_folder(report, &(struct folder){ .cid = &copy->cid,
+						       .holes = holes,
+						       .has_root = copy->has_root,
+						       .is_settled = copy->is_usable,
+						       .n_machines = copy->n_machines,
+						       .awaited = copy->awaited,
+						       .n_awaited = copy->n_awaited });
 }
 
 static int count_earlier(void *arg, const struct partial_copy *copy)
@@ -211,6 +234,8 @@ static int report_all(struct report *report)
 {
 	int r = damaged_each_copy(report->txn, DAMAGED_PRESENT, report_present, report);
 
+	if (r == 0)
+		r = damaged_each_heard(report->txn, report_heard, report);
 	if (r == 0)
 		r = damaged_each_copy(report->txn, DAMAGED_EARLIER, count_earlier, report);
 	if (r < 0 || !report->has_versions)

@@ -35,6 +35,17 @@ struct witness *witness_find(const struct buf *witnesses, const struct peerid *p
 	return NULL;
 }
 
+struct verdict_summary *summary_find(const struct buf *summaries, const struct cid *copy)
+{
+	const uint64_t key = hash_short(copy->bytes, copy->len);
+	struct copy_summary *all = (void *)summaries->data;
+
+	for (size_t i = 0; i < summaries->len / sizeof(*all); i++)
+		if (all[i].key == key)
+			return &all[i].summary;
+	return NULL;
+}
+
 /* Reads the rest of pass->copy. Returns false if a reset or a downgrade has left the row. */
 static bool open_copy(struct pass *pass)
 {

@@ -61,6 +61,9 @@ struct hearing {
 /* Returns the entry of @peer in the array @witnesses, or NULL. */
 struct witness *witness_find(const struct buf *witnesses, const struct peerid *peer);
 
+/* Returns the entry of @copy in the array @summaries, or NULL. */
+struct verdict_summary *summary_find(const struct buf *summaries, const struct cid *copy);
+
 /* Lists the holes of the copies that this peer keeps. @known has those of the previous hearing. */
 int hearing_collect(struct hearing *hearing, const struct store_txn *txn,
 		    const struct cid_set *known);

@@ -15,6 +15,7 @@
 #include "cluster/members/links.h"
 #include "cluster/members/seen.h"
 #include "cluster/members/supply.h"
+#include "cluster/pins/bulletins.h"
 #include "cluster/pins/verdict_rules.h"
 #include "cluster/tracker/tracker.h"
 #include "store/holes.h"
@@ -60,6 +61,7 @@ struct verdicts {
 	struct cid_set known, offered; /* the holes of the last hearing, and the offered ones */
 	int64_t unsent_since_ms;       /* No hole has been added or has arrived since then. */
 	struct buf summaries;          /* struct copy_summary; cluster.lock protects it. */
+	struct bulletins bulletins;
 
 	/* The further fields belong to the running hearing. */
 	struct hearing hearing;
@@ -88,23 +90,12 @@ static void set_deadline(struct verdicts *verdicts, int64_t time_ms)
 		verdicts->deadline_ms = time_ms;
 }
 
-static struct verdict_summary *find_summary(const struct buf *summaries, const struct cid *copy)
-{
-	const uint64_t key = hash_short(copy->bytes, copy->len);
-	struct copy_summary *all = (void *)summaries->data;
-
-	for (size_t i = 0; i < summaries->len / sizeof(*all); i++)
-		if (all[i].key == key)
-			return &all[i].summary;
-	return NULL;
-}
-
 bool verdicts_describe(struct cluster *cluster, const struct cid *copy, struct verdict_summary *ret)
 {
 	const struct verdict_summary *found;
 
 	pthread_mutex_lock(&cluster->lock);
-	found = find_summary(&cluster->verdicts->summaries, copy);
+	found = summary_find(&cluster->verdicts->summaries, copy);
 	*ret = found ? *found : (struct verdict_summary){ .n_awaited = 0 };
 	pthread_mutex_unlock(&cluster->lock);
 	return found != NULL;
@@ -248,6 +239,9 @@ static void publish_results(struct verdicts *verdicts)
 	struct hearing *hearing = &verdicts->hearing;
 	struct cluster *cluster = verdicts->cluster;
 	const struct buf old = verdicts->summaries;
+	const uint64_t digest = bulletins_write(&verdicts->bulletins, hearing);
+	const struct rpc_holes_request news = { .has_news = verdicts->sends_news,
+						.bulletin_digest = digest };
 	const struct witness *witness;
 
 	pthread_mutex_lock(&cluster->lock);
@@ -255,9 +249,9 @@ static void publish_results(struct verdicts *verdicts)
 	pthread_mutex_unlock(&cluster->lock);
 	hearing->summaries = old;
 	move_set(&verdicts->known, &hearing->holes);
-	for (size_t i = 0; verdicts->sends_news && (witness = witness_at(verdicts, i)); i++)
-		if (witness->has_method)
-			supply_send_news(cluster, &witness->peer);
+	for (size_t i = 0; (witness = witness_at(verdicts, i)); i++)
+		if (witness->has_method && (news.has_news || digest != 0))
+			supply_send_news(cluster, &witness->peer, &news);
 	verdicts->sends_news = false;
 }
 
@@ -295,7 +289,7 @@ static void count_copies(void *arg)
 	do {
 		for (size_t i = 0; i < counts->n; i++) {
 			struct verdict_summary *summary =
-			    find_summary(&verdicts->hearing.summaries, &counts->v[i].cid);
+			    summary_find(&verdicts->hearing.summaries, &counts->v[i].cid);
 
 			assert(summary);
 			summary->n_whole = (unsigned)counts->v[i].pinned;
@@ -503,12 +497,14 @@ void verdicts_tick(struct cluster *cluster)
 	struct verdicts *verdicts = cluster->verdicts;
 	int64_t now_ms;
 
+	bulletins_tick(&verdicts->bulletins);
 	if (verdicts->is_idle || verdicts->is_running || !cluster->tracker || !cluster->members ||
 	    cluster->closing || cluster->opt.read_only)
 		return;
 	/* After the last hole, one more hearing tells the members. */
 	verdicts->is_idle = verdicts->known.n == 0 && lacks_partial_copies(cluster->opt.store);
 	if (verdicts->is_idle) {
+		bulletins_write(&verdicts->bulletins, NULL);
 		forget_denials(verdicts);
 		buf_deinit(&verdicts->witnesses);
 		return;
@@ -538,13 +534,18 @@ void verdicts_note_holes(struct cluster *cluster)
 	call_hook(cluster);
 }
 
+struct bulletins *verdicts_bulletins(struct cluster *cluster)
+{
+	return &cluster->verdicts->bulletins;
+}
+
 int verdicts_new(struct cluster *cluster)
 {
 	struct verdicts *verdicts = calloc(1, sizeof(*verdicts));
 
 	if (!verdicts)
 		return -ENOMEM;
-	verdicts->cluster = cluster;
+	verdicts->cluster = verdicts->bulletins.cluster = cluster;
 	verdicts->batch.fn = store_verdicts;
 	verdicts->batch.done = on_stored;
 	verdicts->counts.asks_unresponsive = true;
@@ -563,5 +564,6 @@ void verdicts_free(struct cluster *cluster)
 	buf_deinit(&verdicts->summaries);
 	cid_set_deinit(&verdicts->known);
 	cid_set_deinit(&verdicts->offered);
+	bulletins_deinit(&verdicts->bulletins);
 	free(verdicts);
 }

@@ -43,6 +43,9 @@ void verdicts_note_holes(struct cluster *cluster);
 /* Reports that a member may give other answers than before. */
 void verdicts_note_news(struct cluster *cluster);
 
+/* Returns the state of bulletins.h. */
+struct bulletins *verdicts_bulletins(struct cluster *cluster);
+
 /* Allocates cluster.verdicts. Returns 0 or -ENOMEM. */
 int verdicts_new(struct cluster *cluster);
 

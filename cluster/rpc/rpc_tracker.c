@@ -9,6 +9,7 @@
 #include "cluster/members/hole_match.h"
 #include "cluster/members/own_check.h"
 #include "cluster/members/own_supply.h"
+#include "cluster/pins/bulletins.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/pins/verdicts.h"
 #include "cluster/rpc/rpc_internal.h"
@@ -136,13 +137,14 @@ void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, 
 		answer_check(check, r == 1);
 }
 
-/* ---- Holes: see supply.h and hole_match.h ---- */
+/* ---- Holes: see supply.h, hole_match.h and bulletins.h ---- */
 
 struct holes_call {
 	struct rpc_wait wait;
 	struct cluster *cluster;
 	struct cid copy;
 	uint64_t first;
+	bool wants_bulletin;
 };
 
 static void answer_holes(void *arg, const uint8_t *supplies, size_t n)
@@ -154,6 +156,8 @@ static void answer_holes(void *arg, const uint8_t *supplies, size_t n)
 
 	if (cid_defined(&holes->copy) && !cluster_own_facts(holes->cluster).doubts_kubo)
 		r = hole_match_read_page(holes->cluster, &holes->copy, holes->first, &page, &reply);
+	if (holes->wants_bulletin)
+		bulletins_answer(verdicts_bulletins(holes->cluster), &reply);
 	if (holes->wait.call)
 		rpc_answer(holes->wait.call, r < 0 ? r : rpc_holes_reply_encode(&reply, &out),
 			   &out);
@@ -175,11 +179,14 @@ void rpc_tracker_holes(void *arg, struct gorpc_call *call, const uint8_t *data, 
 	}
 	if (request.has_news)
 		verdicts_note_news(server->cluster);
+	if (request.bulletin_digest != 0)
+		bulletins_note_digest(verdicts_bulletins(server->cluster), request.bulletin_digest);
 	holes = rpc_new(call, sizeof(*holes));
 	if (!holes)
 		return;
 	holes->cluster = server->cluster;
 	holes->first = request.first;
+	holes->wants_bulletin = request.wants_bulletin;
 	cid_copy(&holes->copy, &request.copy);
 	r = own_supply_start(server->cluster, request.blocks, OWN_SUPPLY_EACH, answer_holes, holes);
 	if (r == 0) {

@@ -71,3 +71,34 @@ destroy() {
 	wait_for 40 grep '^1/1 .* photos$' "$(mnt 1)/status/copies"
 	cmp "$BATS_TEST_TMPDIR/backup" "$F1/photos/lost"
 }
+
+@test "a laptop names the missing files, leaves their backups alone, and removes them" {
+	local cid command name
+	cd "$BATS_TEST_TMPDIR"
+	mkdir -p good/tax
+	echo 1 >good/tax/GONE-BYTES
+	echo fine >good/other
+	# With small chunks, the lost leaf is below a block that the laptop has not read.
+	{ head -c 200k /dev/urandom && echo GONE-BYTES; } >good/film
+	cp -a good backup
+	cid=$(ipfs_on 1 add -rQ --pin=false --cid-version 1 --chunker size-1024 "$PWD/good")
+	echo '{"name":"docs"}' >"$(mnt 1)/pins/$cid.json"
+	wait_for 40 grep '^1/1 .* docs$' "$(mnt 1)/status/copies"
+	change 1 docs new:server
+	wait_for 20 cat "$F2/docs/new"
+	stat "$F2/docs/film" # The kernel may now cache that.
+	destroy GONE-BYTES
+	echo fast >"$(mnt 1)/ipfs/scrub"
+	wait_for 60 grep 'docs/film.* no machine has them. The other files of docs are on 1 machine' "$(mnt 2)/health/problems"
+	for command in 'cp --remove-destination -r' 'cp -a' mv; do
+		for name in film tax; do
+			# shellcheck disable=SC2086
+			refused "Input/output error" $command "$F2/docs/$name" backup/
+			diff -r good backup
+		done
+	done
+	[ "$(<"$F2/docs/other")" = fine ]
+	rm -r "$F2"/docs/{film,tax}
+	sync "$F2/docs"
+	wait_for 20 cmp /dev/null "$(mnt 2)/status/damaged"
+}

@@ -372,7 +372,101 @@ static void a_removed_machine_keeps_the_files_of_a_lost_subfolder_until_that_is_
 	expect_handover_after(10 * MINUTE, bob, true);
 }
 
+/* ---- machines without a copy ---- */
+
+static void expect_film_listed_after(int64_t duration, struct machine *machine, bool is_listed)
+{
+	struct buf lines = BUF_INIT(0);
+
+	wait_for(duration);
+	need(files_list_damaged(machine, &lines) == 0 && buf_terminate(&lines) == 0);
+	if ((strstr((const char *)lines.data, " film.mp4\n") != NULL) != is_listed)
+		wrong("status/damaged of %s %s the film", machine->name,
+		      is_listed ? "omits" : "lists");
+	buf_deinit(&lines);
+}
+
+/* bob and carol join afterwards, and keep no copies. */
+static struct cid lose_a_leaf_before_laptops_join(void)
+{
+	struct cid leaf;
+
+	share_a_folder(1);
+	leaf = lose_a_leaf();
+	wait_for(20 * MINUTE);
+	add_member(bob, ON_DEMAND);
+	add_member(carol, ON_DEMAND);
+	expect_film_listed_after(MINUTE, bob, true);
+	expect_verdict(0, bob, leaf, NO_HOLE);
+	return leaf;
+}
+
+static void a_laptop_names_a_missing_file_until_it_heals_even_if_it_is_off_then(void)
+{
+	const struct cid leaf = lose_a_leaf_before_laptops_join();
+
+	stop(bob);
+	return_block(alice, &leaf);
+	scrub(alice);
+	expect_verdict(15 * MINUTE, alice, leaf, NO_HOLE);
+	expect_film_listed_after(10 * SECOND, carol, false);
+	start(bob);
+	expect_film_listed_after(30 * SECOND, bob, false);
+}
+
+static void a_laptop_remembers_a_missing_file_without_the_holder_until_it_is_removed(void)
+{
+	lose_a_leaf_before_laptops_join();
+	stop(alice);
+	stop(bob);
+	start(bob);
+	expect_film_listed_after(MINUTE, bob, true);
+	start(alice);
+	wait_for(MINUTE);
+	remove_unreadable(bob, FILM);
+	expect_film_listed_after(2 * MINUTE, carol, false);
+}
+
+static void a_laptop_misses_no_file_that_another_holder_has(void)
+{
+	struct cid block;
+	int film;
+
+	share_a_folder(2);
+	film = save(alice, FILM);
+	settle();
+	add_member(carol, ON_DEMAND);
+	block_kubo(alice);
+	block = spoil(alice, FILM, BLOCK_MISSING);
+	scrub(alice);
+	expect_verdict(15 * MINUTE, alice, block, ACCEPTED);
+	expect_film_listed_after(MINUTE, carol, false);
+	expect_within(MINUTE, carol, FILM, film);
+}
+
+static void a_laptop_does_not_give_the_name_to_its_own_head_if_the_root_is_lost(void)
+{
+	const int plan = share_a_folder(1);
+	struct cid root;
+
+	add_member(bob, ON_DEMAND);
+	settle();
+	save(bob, "trip/hotel.txt");
+	settle();
+	root = block_of(bob, "trip");
+	destroy_block(&root);
+	notice_damage();
+	wait_for(MINUTE);
+	let_a_week_pass();
+	settle();
+	expect_within(MINUTE, bob, "trip/plan.txt", plan);
+}
+
 const struct scenario hole_scenarios[] = {
+	SCENARIO(a_laptop_names_a_missing_file_until_it_heals_even_if_it_is_off_then),
+	SCENARIO(a_laptop_remembers_a_missing_file_without_the_holder_until_it_is_removed),
+	SCENARIO(a_laptop_misses_no_file_that_another_holder_has),
+	SCENARIO(a_laptop_does_not_give_the_name_to_its_own_head_if_the_root_is_lost),
 	SCENARIO(a_removed_machine_keeps_the_files_of_a_lost_subfolder_until_that_is_removed),
 	SCENARIO(files_are_still_copied_after_a_machine_has_died_during_a_transfer),
 	SCENARIO(a_lost_block_costs_only_its_file),

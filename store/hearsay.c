@@ -1,0 +1,100 @@
+/* The table meta has one row with the bulletin, and an index of its holes. */
+#include "store/hearsay.h"
+
+#include <errno.h>
+
+#include "store/internal.h"
+#include "types/hash.h"
+
+#define KEY "hearsay/"
+#define HASH_BYTES 16
+
+struct block_key {
+	char prefix[sizeof(KEY) - 1];
+	uint8_t hash[HASH_BYTES];
+};
+
+struct heard_row {
+	uint8_t was_present, is_accepted, is_lost;
+};
+
+static struct block_key key_of(const struct cid *block)
+{
+	struct block_key key = { .hash = { 0 } };
+	size_t n = 0;
+	const uint8_t *multihash = cid_defined(block) ? cid_multihash(block, &n) : block->bytes;
+
+	memcpy(key.prefix, KEY, sizeof(key.prefix));
+	hash_blake2b(key.hash, HASH_BYTES, multihash, n);
+	return key;
+}
+
+struct bulletin hearsay_get(const struct store_txn *txn)
+{
+	MDB_val key = val_of(KEY, strlen(KEY)), val;
+
+	if (mdb_get(txn->txn, txn->store->meta, &key, &val) != 0)
+		return (struct bulletin){ .len = 0 };
+	return (struct bulletin){ val.mv_data, val.mv_size };
+}
+
+static int delete_rows(struct store_txn *txn)
+{
+	MDB_cursor *cursor;
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
+
+	if (r < 0)
+		return r;
+	while (r == 0) {
+		MDB_val key = val_of(KEY, strlen(KEY)), val;
+
+		r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_SET_RANGE));
+		if (r < 0 || key.mv_size < strlen(KEY) ||
+		    memcmp(key.mv_data, KEY, strlen(KEY)) != 0)
+			break;
+		r = lmdb_errno(mdb_cursor_del(cursor, 0));
+	}
+	mdb_cursor_close(cursor);
+	return r == -ENOENT ? 0 : r;
+}
+
+static int put_row(struct store_txn *txn, MDB_val key, MDB_val val)
+{
+	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+}
+
+int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
+{
+	struct bulletin_copy copy;
+	struct bulletin_hole hole;
+	int r = delete_rows(txn);
+
+	if (r == 0 && bulletin.len > 0)
+		r = put_row(txn, val_of(KEY, strlen(KEY)), val_of(bulletin.data, bulletin.len));
+	while (r == 0 && bulletin_next_copy(&bulletin, &copy))
+		while (r == 0 && bulletin_next_hole(&copy.holes, &hole)) {
+			const struct heard_row row = { hole.was_present, hole.is_accepted,
+						       hole.is_lost };
+			const struct block_key key = key_of(&hole.cid);
+
+			r = put_row(txn, val_of(&key, sizeof(key)), val_of(&row, sizeof(row)));
+		}
+	return r;
+}
+
+int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret)
+{
+	const struct block_key bytes = key_of(block);
+	MDB_val key = val_of(&bytes, sizeof(bytes)), val;
+	const int r = holes_find(txn, block, ret);
+	const struct heard_row *row;
+
+	if (r != -ENOENT || mdb_get(txn->txn, txn->store->meta, &key, &val) != 0 ||
+	    val.mv_size < sizeof(*row))
+		return r;
+	row = val.mv_data;
+	ret->was_present = row->was_present;
+	ret->is_accepted = row->is_accepted;
+	ret->is_lost = row->is_lost;
+	return 1;
+}

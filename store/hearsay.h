@@ -1,0 +1,24 @@
+/*
+ * Stores the *hearsay*: the merged bulletins of the other members (types/bulletin.h). Through it, a
+ * peer knows the holes of the folders that it does not hold.
+ *
+ * Invariants:
+ * - Hearsay is no partial copy, and no function of holes.h sees it. It only changes what programs
+ *   and reports are shown, and is never passed on.
+ * - It can be outdated, so a read fails only after a search for the block.
+ *
+ * Any thread may read; only the writer thread writes. The layout is in docs/dev/formats.md.
+ */
+#pragma once
+
+#include "store/holes.h"
+#include "types/bulletin.h"
+
+/* Returns the hearsay, which is valid until the transaction ends or makes its next change. */
+struct bulletin hearsay_get(const struct store_txn *txn);
+
+/* Replaces the hearsay by @bulletin, which must not point into the store. Returns 0 or -errno. */
+int hearsay_put(struct store_txn *txn, struct bulletin bulletin);
+
+/* Works like holes_find, but returns 1 with the facts of a hole that only the hearsay has. */
+int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret);
