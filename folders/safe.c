@@ -20,9 +20,10 @@
 
 #define WAIT_MS 500                /* A query that takes longer is late. */
 #define FORGET_MS (10 * 60 * 1000) /* how long a version is remembered after its last check */
+#define NOT_RECEIVED (-ENOMSG)     /* A holder lacks the pin, and no other one works on it. */
 
 /* The queries for one version. The version is remembered if a query was late, has failed, or has
- * found a partial copy. */
+ * found a partial copy or no pin. */
 struct check {
 	struct list link;
 	struct cid cid;
@@ -40,6 +41,7 @@ struct check {
 	/* struct peerid: the other holders that had a usable partial copy at the previous query. */
 	struct buf usable;
 	int64_t partial_ms; /* since when a partial copy has got no content, or 0 */
+	int64_t absent_ms;  /* since when the queries have given NOT_RECEIVED, or 0 */
 };
 
 struct safe {
@@ -84,9 +86,9 @@ static bool is_freshly_pinned(const struct cluster *cluster, const struct store_
 	       status.since_ns > kubo.since_ns;
 }
 
-/* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno.
- * @replies has the statuses of the other peers; with NULL, only this peer counts. With @may_keep,
- * this peer stores a version that lacks holders. */
+/* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno, such as
+ * NOT_RECEIVED. @replies has the statuses of the other peers; with NULL, only this peer counts.
+ * With @may_keep, this peer stores a version that lacks holders. */
 static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
 		   bool may_keep, struct err *e)
 {
@@ -126,6 +128,9 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 		return r;
 	if (r > 0 || copies.by_state[COPY_CONFIRMED] > 0)
 		return 1;
+	if (replies && !*reason && copies.by_state[COPY_ABSENT] > 0 &&
+	    copies.by_state[COPY_COMING] == 0)
+		return NOT_RECEIVED;
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }
 
@@ -180,7 +185,8 @@ static struct check *take(struct folders *folders, const struct cid *cid)
 /* Puts @check into the list, or frees it if a later check does not need it. */
 static void put_back(struct folders *folders, struct check *check)
 {
-	if (!check->was_late && check->result >= 0 && check->partial_ms == 0) {
+	if (!check->was_late && check->result >= 0 && check->partial_ms == 0 &&
+	    check->absent_ms == 0) {
 		check_free(check);
 		return;
 	}
@@ -259,6 +265,22 @@ static bool begin_query(struct folders *folders, struct check *check)
 	return r == 0;
 }
 
+/* Like a fetch, the transfer of a pin has failed only after pin_timeout. */
+static void note_absence(const struct folders *folders, struct check *check)
+{
+	if (check->result != NOT_RECEIVED) {
+		check->absent_ms = 0;
+		return;
+	}
+	if (check->absent_ms == 0)
+		check->absent_ms = clock_mono_ms();
+	check->result = 0;
+	if (clock_mono_ms() - check->absent_ms >= folders->cluster->opt.kubo_config->pin_timeout_ms)
+		check->result =
+		    err_set(&check->error, -EIO,
+			    "no holder has received the pin: see health/problems on the holders");
+}
+
 /* Sets check->result from the query, which has ended. @is_awaited: changes of this peer wait for
  * the version. */
 static void end_query(struct folders *folders, struct check *check, bool is_awaited)
@@ -268,6 +290,7 @@ static void end_query(struct folders *folders, struct check *check, bool is_awai
 	check->result = blocking_result(check->query, &replies, &check->error);
 	if (check->result == 0)
 		check->result = is_held(folders, &check->cid, replies, is_awaited, &check->error);
+	note_absence(folders, check);
 	buf_reset(&check->usable);
 	if (check->result != 1 && replies)
 		note_partial_copies(folders, check, replies);

@@ -178,7 +178,21 @@ static void an_interrupted_upload_is_not_reported_as_a_loss(void)
 			   "(bob). The transfer continues");
 }
 
+static void a_laptop_reports_that_its_only_holder_does_not_receive_its_change(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	alice->copies_on_write = true;
+	set_disk_full(alice, true);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	expect_problem_if_stuck();
+	settle();
+}
+
 const struct scenario report_scenarios[] = {
+	SCENARIO(a_laptop_reports_that_its_only_holder_does_not_receive_its_change),
 	SCENARIO(a_change_is_not_stored_until_a_kubo_confirms_its_copy),
 	SCENARIO(a_copy_does_not_count_while_its_kubo_is_stopped),
 	SCENARIO(a_copy_does_not_count_if_its_holder_cannot_store_the_pin),
