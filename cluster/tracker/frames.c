@@ -155,10 +155,35 @@ static int write_frame(struct store_txn *txn, struct store_batch *batch)
 	return holes_update(txn, &copy);
 }
 
+/* Kubo's pins follow this row, so no power failure may undo it. */
+static int commit_frame(struct store_txn *none, struct store_batch *batch)
+{
+	struct store *store = tracker_of(batch)->opt.store;
+	struct store_txn *txn;
+	int r = store_write(store, &txn);
+
+	if (r < 0)
+		return r;
+	r = write_frame(txn, batch);
+	if (r < 0) {
+		store_abort(txn);
+		return r;
+	}
+	r = store_commit(txn);
+	return r < 0 ? r : store_make_durable(store);
+}
+
+static void submit_frame(struct tracker *tracker, void (*done)(struct store_batch *, int))
+{
+	tracker->frames.batch.fn = commit_frame;
+	tracker->frames.batch.done = done;
+	store_submit_job(tracker->opt.store, &tracker->frames.batch);
+}
+
 static void on_read_back(void *tracker, int status, const struct err *e)
 {
 	if (!end_if_failed(tracker, status, e))
-		submit(tracker, write_frame, on_frame_written);
+		submit_frame(tracker, on_frame_written);
 }
 
 static void on_synced(struct sync_waiter *waiter, const struct err *result)
@@ -224,7 +249,7 @@ static void on_built(void *arg, int status, const struct err *e)
 	if (is_damaged)
 		submit(tracker, write_damage, on_damage_written);
 	else if (!end_if_failed(tracker, status, e))
-		submit(tracker, write_frame, on_next_frame_written);
+		submit_frame(tracker, on_next_frame_written);
 }
 
 /* The pin of the root also protects all below a hole that was filled since the last check. So it

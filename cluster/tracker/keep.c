@@ -91,6 +91,17 @@ unsigned keep_stored_reasons(const struct tracker *tracker, const struct store_t
 
 /* ---- CIDs that unfinished pins have in pin_update ---- */
 
+/* Returns whether @cid is a version that waits for no block, but may never become whole. What it
+ * needs of the version before is kept, and checked, as a last version. */
+static bool has_lasting_holes(const struct store_txn *txn, const struct cid *cid)
+{
+	struct partial_copy copy;
+	struct hole_facts root;
+
+	return holes_get_copy(txn, cid, &copy) == 0 && copy.is_version &&
+	       (copy.is_usable || (holes_find(txn, cid, &root) == 0 && root.is_lost));
+}
+
 /* An earlier version is fetched on top of the next newer one (backlog.h), so it needs no older one.
  */
 static void add_update(struct tracker *tracker, const struct store_txn *txn, uint64_t serial)
@@ -102,7 +113,7 @@ static void add_update(struct tracker *tracker, const struct store_txn *txn, uin
 
 	if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &tracker->pin, NULL) < 0 ||
 	    !cid_defined(from) || version_pin_is_earlier(&tracker->pin) ||
-	    found->len >= UPDATES_MAX * sizeof(hash))
+	    has_lasting_holes(txn, &tracker->pin.cid) || found->len >= UPDATES_MAX * sizeof(hash))
 		return;
 	hash = hash_short(from->bytes, from->len);
 	buf_append(found, &hash, sizeof(hash));

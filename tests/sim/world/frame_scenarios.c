@@ -253,6 +253,25 @@ static void a_collection_that_meets_an_unknown_hole_starts_a_scrub(void)
 	expect_collection_to_work(&trip);
 }
 
+static void in_raft_mode_too_a_power_failure_leaves_no_unknown_frame(void)
+{
+	peers_use_raft();
+	a_power_failure_while_a_frame_is_pinned_loses_nothing();
+}
+
+static void a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever(void)
+{
+	const struct trip trip = store_a_trip();
+
+	lose(&trip.film_leaf);
+	remove_file(alice, "trip/sub/tickets.txt");
+	wait_for(MINUTE);
+	let_a_week_pass();
+	let_a_week_pass();
+	expect_block(&trip.in_subfolder, false);
+	expect_block(&trip.plan, true);
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -265,5 +284,7 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_frame_that_is_damaged_or_has_lost_its_pin_is_made_again),
 	SCENARIO(a_power_failure_while_a_frame_is_pinned_loses_nothing),
 	SCENARIO(a_collection_that_meets_an_unknown_hole_starts_a_scrub),
+	SCENARIO(in_raft_mode_too_a_power_failure_leaves_no_unknown_frame),
+	SCENARIO(a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever),
 	{ NULL },
 };
