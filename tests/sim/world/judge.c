@@ -378,19 +378,22 @@ void judge_note_set_aside(const struct cid *root)
 	item_add(&set_aside, root);
 }
 
+void judge_note_lost_root(const char *name)
+{
+	places_exempt(name);
+	places_recall_renames();
+	names_include(&set_back, name);
+}
+
 void judge_note_hole(const struct top *head)
 {
 	struct buf unreadable = BUF_INIT(0);
 
-	/* After forgetting, the version that is kept for a lost root can be merged in doubt. */
 	each_item (const struct cid, root, &set_aside)
-		if (cid_equal(root, &head->version) && !has_destruction && !restored &&
-		    !places_is_among(&forgetting_ever, head->name))
+		if (cid_equal(root, &head->version) && !has_destruction && !restored)
 			return;
 	if (losses_is_gone(&head->version)) {
-		places_exempt(head->name);
-		places_recall_renames();
-		names_include(&set_back, head->name);
+		judge_note_lost_root(head->name);
 		return;
 	}
 	losses_list_unreadable(head, &unreadable);

@@ -86,6 +86,9 @@ void judge_note_dead_disk(const struct machine *machine);
 /* A machine that was taken for dead is back with its disk, so its death excuses nothing. */
 void judge_note_return(const struct machine *machine);
 
+/* An older version takes the place of a head of the folder @name, whose root is gone. */
+void judge_note_lost_root(const char *name);
+
 /* The present version @head lacks a block that is gone. */
 void judge_note_hole(const struct top *head);
 

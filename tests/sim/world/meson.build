@@ -5,7 +5,7 @@ foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo
                   'kubo_local_listener', 'no_copies_keep', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
-                  'process_return_memory', 'store_copy_update', 'store_verify',
+                  'process_return_memory', 'salvage_version', 'store_copy_update', 'store_verify',
                   'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
@@ -16,7 +16,7 @@ world = executable('world',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
   'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'peer.c', 'places.c', 'random_run.c',
-  'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
+  'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'salvages.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
   'causes.c', 'dumps.c', 'earlier.c', 'files_state.c', 'loss_steps.c', 'losses.c', 'random_end.c', 'random_users.c', 'record_ages.c', 'tally.c',
   'frame_scenarios.c', 'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
