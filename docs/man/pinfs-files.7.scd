@@ -493,7 +493,8 @@ end 31 days late.
 Every peer can change the pins of earlier versions. So a peer also keeps a
 private *record* of each version that _files/_ has made, and that was complete
 on this peer while it was the present one. Kubo keeps the version while a record
-of it lasts.
+of it lasts. Here a version also counts as complete if this peer no longer waits
+for its missing files.
 
 *If a state of a folder was complete on a holder at a full hour, or was its last
 one, no other machine can remove it from there for fuse.versions_days.* The same

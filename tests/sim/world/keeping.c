@@ -3,10 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "store/holes.h"
+#include "store/pinset.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "tests/sim/world/tally.h"
 #include "types/time_name.h"
@@ -49,7 +52,8 @@ void keeping_note_full_disk(const struct machine *holder)
 	holders[holder->index].has_full_disk = true;
 }
 
-void keeping_note_complete(const struct pin *pin, int64_t time_ns)
+/* Returns whether @pin is a watched state. If so, fills @ret, which follows the earlier states. */
+static bool begin_state(const struct pin *pin, int64_t time_ns, struct state *ret)
 {
 	struct holder *holder = &holders[fiber_machine()->index];
 	struct state state = { .completed = time_ns,
@@ -60,7 +64,7 @@ void keeping_note_complete(const struct pin *pin, int64_t time_ns)
 	version_info_read(pin, &info);
 	if (!holder->is_watched || !version_is_made(&info) || version_is_earlier(&info) ||
 	    pin->name.n == 0 || pin->max_depth != PIN_DEPTH_RECURSIVE)
-		return;
+		return false;
 	snprintf(state.name, sizeof(state.name), "%.*s", (int)pin->name.n, pin->name.p);
 	cid_copy(&state.cid, &pin->cid);
 	each_item (struct state, earlier, &holder->states) {
@@ -69,7 +73,32 @@ void keeping_note_complete(const struct pin *pin, int64_t time_ns)
 			state.is_first = false;
 		}
 	}
-	item_add(&holder->states, &state);
+	*ret = state;
+	return true;
+}
+
+void keeping_note_complete(const struct pin *pin, int64_t time_ns)
+{
+	struct state state;
+
+	if (begin_state(pin, time_ns, &state))
+		item_add(&holders[fiber_machine()->index].states, &state);
+}
+
+ORIGINAL("holes_review", typeof(holes_review) original_review);
+
+/* A usable version with holes follows the states before it, as a whole one does. */
+WRAP("holes_review", int wrapped_review(struct store_txn *txn, const struct cid *cid))
+{
+	const int r = original_review(txn, cid);
+	struct state state;
+	struct pin pin;
+
+	pin_init(&pin);
+	if (r == 1 && pinset_read(txn, cid, &pin, NULL) == 0 && begin_state(&pin, 0, &state))
+		holders[fiber_machine()->index].has_unknown_states = true;
+	pin_deinit(&pin);
+	return r;
 }
 
 /* ---- what is promised ---- */

@@ -1,6 +1,6 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
-foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
+foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'holes_review', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_local_listener', 'no_copies_keep', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
