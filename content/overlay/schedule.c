@@ -98,6 +98,27 @@ static bool follows_partner(const struct change *change)
 	return to->covered < change->moved_away || change_awaits_pin(to);
 }
 
+/* If the whole name @change was moved, and its new place is not pinned yet, returns that name. The
+ * old pin then stays even after failures and restarts, because this machine may die before it
+ * succeeds. That delays no other change, since the old name has none. */
+static struct change *find_unpinned_place(const struct overlay *overlay,
+					  const struct change *change)
+{
+	const struct map *map = overlay->log.map;
+	const struct item *left, *arrived;
+	struct change *to;
+	struct inode root;
+
+	if (!change->moved_root || !inode_find(map, ITEM_INODE, change->moved_root, &root))
+		return NULL;
+	left = entry_find(map, OVERLAY_ROOT, change->name);
+	arrived = entry_find(map, root.parent, root.name);
+	to = change_of(overlay, &root);
+	if (!left || entry_of(left).child || !arrived || !to || change_is_safe(to))
+		return NULL;
+	return to->covered < arrived->seq || change_awaits_pin(to) ? to : NULL;
+}
+
 /* Returns whether @change, into which content was moved, waits for the pending version of the
  * source. Once that version is flushed, the content need not be uploaded again. */
 static bool awaits_partner(const struct overlay *overlay, const struct change *change)
@@ -125,7 +146,8 @@ struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 
 		if (change->busy || (change->partner && change->partner->busy))
 			continue;
-		if (follows_partner(change) && due <= overlay->now_ms)
+		if (due <= overlay->now_ms &&
+		    (follows_partner(change) || find_unpinned_place(overlay, change)))
 			due = INT64_MAX;
 		if (awaits_partner(overlay, change) && due != INT64_MAX)
 			due = later(due, change->partner->pinned_ms + SUPERSEDE_MS);
@@ -141,13 +163,20 @@ struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 bool change_may_build(const struct overlay *overlay, const struct change *change)
 {
 	return build_due(overlay, change) <= overlay->now_ms && !follows_partner(change) &&
-	       !awaits_partner(overlay, change);
+	       !awaits_partner(overlay, change) && !find_unpinned_place(overlay, change);
 }
 
 int change_await(struct overlay *overlay, struct change *change, uint64_t seq, int64_t began_ms)
 {
+	struct change *place;
+	int r;
+
 	if (change_is_safe(change) || change->oldest >= seq)
 		return 0;
+	place = find_unpinned_place(overlay, change);
+	r = place ? change_await(overlay, place, redo_next(&overlay->log), began_ms) : 0;
+	if (r < 0)
+		return r;
 	if (change->status < 0 && change->tried_ms >= began_ms) {
 		if (overlay->error && change->error)
 			*overlay->error = *change->error;

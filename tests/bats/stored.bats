@@ -269,7 +269,8 @@ stays_longer() {
 	part=$(cid_of part)
 	[ "$(cat "$F/part/file")$(ls "$F/whole")" = 1 ] # Kubo is not asked again
 	kubo_stop
-	mv "$F/part" "$F/whole/"
+	mv "$F/part/file" "$F/whole/"
+	rmdir "$F/part"
 	wait_for 20 grep 'whole: not stored yet: .*connection refused' "$M/status/files"
 	wait_for 20 stays_longer "$part"
 	expire_soon "$part"
@@ -279,7 +280,7 @@ stays_longer() {
 	expire_soon "$part"
 	stays 3 fails stays_longer "$part"
 	[ "$(cid_of part)" = "" ]
-	[ "$(ipfs cat "$(cid_of whole)/part/file")" = 1 ]
+	[ "$(ipfs cat "$(cid_of whole)/file")" = 1 ]
 }
 
 @test "sync returns the error of one name also if a removal has been stored" {

@@ -267,7 +267,24 @@ static void a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole(vo
 	expect_edits_to_expire(carol);
 }
 
+static void a_folder_keeps_its_old_name_until_the_new_one_is_stored(void)
+{
+	const int plan = share_a_folder(2);
+
+	look(alice, "trip/plan.txt");
+	stop_kubo(alice);
+	rename_folder(alice, "trip", "summer");
+	wait_for(MINUTE);
+	kill_pinfs(alice);
+	peer_start(alice, NULL);
+	wait_for(MINUTE);
+	destroy_machine(alice);
+	settle();
+	expect_file("trip/plan.txt", plan);
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(a_folder_keeps_its_old_name_until_the_new_one_is_stored),
 	SCENARIO(a_reset_names_what_no_other_machine_has_yet),
 	SCENARIO(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since),
 	SCENARIO(an_old_dump_leaves_the_unchanged_files_readable),
