@@ -91,15 +91,16 @@ static int write_damage(struct store_txn *txn, struct outcome *outcome)
 					     .result = &check->result,
 					     .checked = check->checked,
 					     .is_version = recheck->is_version,
-					     .was_whole = !recheck->record.is_gone,
+					     .was_whole =
+						 !recheck->record.is_gone && !recheck->is_leftover,
 					     .has_root_pin =
 						 !check->is_framed && !recheck->record.is_gone };
 	struct check_record record;
+	const bool is_left = checks_get(txn, &outcome->cid, &record) == 0 && recheck->is_leftover;
 	int r = 0;
 
 	if (copy_check_is_survey(check) && (reasons & KEEP_FOR_PINSET))
 		return confirm_survey(txn, outcome);
-	checks_get(txn, &outcome->cid, &record);
 	findings.is_surveyed = copy_check_is_survey(check) &&
 			       record.damaged_ns == recheck->record.damaged_ns &&
 			       !verified_is_stale(txn, &check->base);
@@ -107,7 +108,7 @@ static int write_damage(struct store_txn *txn, struct outcome *outcome)
 	if (outcome->spreads)
 		r = verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
 					   &outcome->changed);
-	if (r == 0 && check->result.n_bad > 0 && (reasons & KEEP_AS_COPY) &&
+	if (r == 0 && check->result.n_bad > 0 && (is_left || (reasons & KEEP_AS_COPY)) &&
 	    (check->is_scrub || findings.is_surveyed))
 		r = partial_save(txn, &findings, &outcome->holes_change);
 	if (r == 0)
@@ -322,6 +323,20 @@ void recheck_prepare_history(struct tracker *tracker, const struct store_txn *tx
 	recheck->is_version = true;
 	if (recheck->record.is_doubted && !recheck->record.is_gone)
 		prepare_survey(tracker, txn, recheck);
+}
+
+void recheck_prepare_leftover(struct tracker *tracker, const struct store_txn *txn,
+			      struct recheck *recheck, const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	*recheck = (struct recheck){ .is_version = partial_read(txn, cid, &copy) && copy.is_version,
+				     .is_leftover = true,
+				     .check = { .cid = &recheck->cid, .done = on_checked } };
+	cid_copy(&recheck->cid, cid);
+	checks_get(txn, cid, &recheck->record);
+	prepare_survey(tracker, txn, recheck);
+	recheck->check.expects_holes = true;
 }
 
 bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)

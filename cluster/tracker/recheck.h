@@ -40,7 +40,7 @@ struct recheck {
 
 	/* private */
 	struct list link; /* in tracker_rechecks.running */
-	bool is_version;
+	bool is_version, is_leftover;
 	struct check_record record; /* at the start */
 	unsigned fetching_s;        /* for how long it has been fetching without a break */
 };
@@ -71,6 +71,10 @@ void recheck_prepare_history(struct tracker *tracker, const struct store_txn *tx
 			     struct recheck *recheck, const struct cid *cid,
 			     const struct keep_place *before, const struct keep_place *place,
 			     int64_t since_ns);
+
+/* Prepares a survey of the leftover @cid (leftovers.h). */
+void recheck_prepare_leftover(struct tracker *tracker, const struct store_txn *txn,
+			      struct recheck *recheck, const struct cid *cid);
 
 /* Returns whether the check of the version @cid of the history has to wait for other work on it. */
 bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid);

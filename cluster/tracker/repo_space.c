@@ -50,6 +50,7 @@ void repo_space_deinit(struct tracker *tracker)
 {
 	buf_deinit(&tracker->space.gc.keys);
 	block_marks_deinit(&tracker->space.gc.met_holes);
+	block_marks_deinit(&tracker->space.gc.searched_holes);
 }
 
 /* ---- measuring: any thread ---- */
@@ -209,12 +210,11 @@ static int write_gc_entry(struct buf *out, const char *key, const char *error)
 
 /* Returns whether @error is new. A hole in another program's pin must not cause scrub after scrub.
  */
-static bool remember_hole(struct repo_gc *gc, const char *error)
+static bool remember_hole(struct block_marks *known, const char *error)
 {
 	const struct block_key key = block_key_of((const uint8_t *)error, strlen(error));
 
-	return !block_marks_get(&gc->met_holes, &key) &&
-	       block_marks_add(&gc->met_holes, &key, 1) == 0;
+	return !block_marks_get(known, &key) && block_marks_add(known, &key, 1) == 0;
 }
 
 static void on_gc_entry(void *arg, const char *key, const char *error)
@@ -230,7 +230,9 @@ static void on_gc_entry(void *arg, const char *key, const char *error)
 		err_set(&space->gc.failure, -EREMOTEIO, "%s", error);
 	pthread_mutex_unlock(&tracker->lock);
 	if (error && space->gc.knows_all_holes && strstr(error, KUBO_GC_HOLE))
-		space->gc.has_new_hole |= remember_hole(&space->gc, error);
+		space->gc.has_new_hole |= remember_hole(&space->gc.met_holes, error);
+	if (error && space->state.guarded && strstr(error, KUBO_GC_HOLE))
+		space->gc.suspects_leftovers |= remember_hole(&space->gc.searched_holes, error);
 	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
 		watch->each(watch, key, error);
 }

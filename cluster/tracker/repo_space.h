@@ -63,6 +63,9 @@ struct repo_gc {
 	enum frames_urgency urgency;
 	bool knows_all_holes;         /* Each partial copy had its frame when the @call began. */
 	struct block_marks met_holes; /* the errors of Kubo about other holes */
+	/* The errors about any holes, and whether one is new. leftovers.c resets both. */
+	struct block_marks searched_holes;
+	bool suspects_leftovers;
 	bool has_new_hole;     /* One of these is new. The scrub resets this when it begins. */
 	uint64_t kubo_changes; /* kubo_monitor.n_changes at the start of the rescue */
 	int64_t began_ms;      /* The monotonic time at which the last collection began. */

@@ -24,6 +24,7 @@ static void on_work(uv_timer_t *timer)
 	frames_continue(tracker);
 	queue_start_next(tracker);
 	mending_continue(tracker);
+	leftovers_continue(tracker);
 	results_commit(tracker); /* pins that ended without a call to Kubo */
 }
 
@@ -227,6 +228,7 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	sources_stop(tracker);
 	frames_cancel(tracker);
 	scrub_stop(tracker);
+	leftovers_stop(tracker);
 	recheck_cancel(tracker, NULL);
 	round_stop(tracker);
 	kubo_monitor_stop(tracker);

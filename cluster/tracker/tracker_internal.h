@@ -18,6 +18,7 @@
 #include "cluster/tracker/frames.h"
 #include "cluster/tracker/keep.h"
 #include "cluster/tracker/kubo_monitor.h"
+#include "cluster/tracker/leftovers.h"
 #include "cluster/tracker/lost_pins.h"
 #include "cluster/tracker/mending.h"
 #include "cluster/tracker/ops.h"
@@ -74,6 +75,7 @@ struct tracker {
 	struct scrub scrub;
 	struct tracker_sources sources;
 	struct tracker_queue queue;
+	struct tracker_leftovers leftovers;
 	struct tracker_mending mending;
 	struct disk_check disk_check;
 	struct command_watch watch;

@@ -272,6 +272,22 @@ static void a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever(voi
 	expect_block(&trip.plan, true);
 }
 
+static void holes_in_a_version_that_a_reset_has_left_do_not_stop_collections(void)
+{
+	const struct trip trip = store_a_trip();
+	const struct cid *const holes[] = { &trip.film_leaf, &trip.in_subfolder };
+
+	reset_state(alice);
+	let_a_week_pass();
+	for (size_t i = 0; i < ARRAY_LEN(holes); i++) {
+		destroy_block(holes[i]);
+		collect_through_peer(alice);
+		wait_for(2 * MINUTE);
+		expect_collection_to_work(&trip);
+		expect_block(&trip.subfolder, true);
+	}
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -286,5 +302,6 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_collection_that_meets_an_unknown_hole_starts_a_scrub),
 	SCENARIO(in_raft_mode_too_a_power_failure_leaves_no_unknown_frame),
 	SCENARIO(a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever),
+	SCENARIO(holes_in_a_version_that_a_reset_has_left_do_not_stop_collections),
 	{ NULL },
 };

@@ -65,6 +65,32 @@ static void look_back_after_six_days(void)
 	keeping_check();
 }
 
+/* Returns whether a pin that a reset has left lacks a block. In a repository that pinfs has not
+ * created, the user removes such pins. */
+static bool look_at_leftovers(struct machine *machine)
+{
+	struct node *node = node_of(machine);
+	struct buf broken = BUF_INIT(0);
+	bool has_any = false;
+
+	list_each_entry (const struct node_pin, pin, &node->repository.pins, item)
+		if (!node_walk(node, &pin->cid, pin->is_recursive, NULL, NULL))
+			item_add(&broken, &pin->cid);
+	each_item (const struct cid, pinned, &broken) {
+		const struct cid root = copies_root_of(machine, pinned);
+
+		if (copies_is_wanted(machine, &root) ||
+		    !(copies_is_left_by_reset(machine, pinned) ||
+		      copies_is_left_by_reset(machine, &root)))
+			continue;
+		has_any = true;
+		if (node->is_rpc_only && node_find_pin(node, pinned))
+			node_unpin(node_find_pin(node, pinned));
+	}
+	buf_deinit(&broken);
+	return has_any;
+}
+
 static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
@@ -75,6 +101,10 @@ static void expect_garbage_to_go(struct machine *machine)
 	need(node_store(node_of(machine), &garbage, text, sizeof(text)));
 	wait_for(MILLISECOND);
 	collect_through_peer(machine);
+	if (node_block(node_of(machine), &garbage) && look_at_leftovers(machine)) {
+		wait_for(5 * MINUTE);
+		collect_through_peer(machine);
+	}
 	files_check_health(machine, &problems);
 	if (node_block(node_of(machine), &garbage))
 		wrong("the collection of %s frees nothing:\n%s", machine->name,
