@@ -178,6 +178,7 @@ struct search {
 	/* The best version so far. Its CID is undefined if there is none. */
 	struct substitute best;
 	bool best_is_readable;
+	bool has_any_copy; /* Some version is readable, even if it does not qualify. */
 };
 
 /* The status of such a copy says nothing about its blocks until they have been checked. */
@@ -276,6 +277,7 @@ static int search_history(struct search *search, const char *folder, const struc
 			continue;
 		history_cid(history, entry, &version.cid);
 		has_copy = is_readable(search->txn, entry, &version.cid);
+		search->has_any_copy |= has_copy;
 		if (!is_better(search, &version, has_copy))
 			continue;
 		r = last_versions_read_vector(search->txn, folder, history, entry, &vector);
@@ -334,7 +336,8 @@ int last_versions_find_fallback(const struct store_txn *txn, const struct cid *p
 		if (r < 0)
 			goto out;
 	}
-	if (!cid_defined(&search.best.cid) || cid_equal(&search.best.cid, present))
+	if (!search.has_any_copy || !cid_defined(&search.best.cid) ||
+	    cid_equal(&search.best.cid, present))
 		r = -ENOENT;
 	else
 		*ret = search.best;

@@ -48,7 +48,7 @@ struct substitute {
  * Returns 0, -errno, or -ENOENT in these cases:
  * - The present version is or was whole or usable here. After damage, older files must not take
  *   the place of those that programs have seen, since a backup would copy them.
- * - No other version qualifies.
+ * - This peer has no copy of the folder, or no other version qualifies.
  */
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
 				const struct history_viewer *viewer, struct substitute *ret);

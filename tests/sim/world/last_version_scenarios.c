@@ -283,7 +283,25 @@ static void a_folder_keeps_its_old_name_until_the_new_one_is_stored(void)
 	expect_file("trip/plan.txt", plan);
 }
 
+static void an_offline_laptop_without_copies_does_not_go_back_to_its_own_version(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	save(bob, "trip/plan.txt");
+	settle();
+	save(alice, "trip/plan.txt");
+	settle();
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	unplug(bob);
+	allow_failed_steps();
+	look(bob, "trip/plan.txt");
+	settle();
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(an_offline_laptop_without_copies_does_not_go_back_to_its_own_version),
 	SCENARIO(a_folder_keeps_its_old_name_until_the_new_one_is_stored),
 	SCENARIO(a_reset_names_what_no_other_machine_has_yet),
 	SCENARIO(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since),
