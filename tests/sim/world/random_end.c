@@ -134,7 +134,8 @@ static void expect_own_copies(void)
 
 	each_item (const struct top, top, agreed_folders())
 		each_machine (machine)
-			if (is_holder(machine) && !should_hold(machine, &top->version))
+			if (is_holder(machine) && !strchr(top->name, '~') &&
+			    !should_hold(machine, &top->version))
 				has_changed |= set_copies(machine, top->name, "all");
 	if (has_changed)
 		settle();
