@@ -378,11 +378,22 @@ void judge_note_set_aside(const struct cid *root)
 	item_add(&set_aside, root);
 }
 
-void judge_note_lost_root(const char *name)
+static void note_lost_root(const char *name)
 {
 	places_exempt(name);
 	places_recall_renames();
 	names_include(&set_back, name);
+}
+
+void judge_note_root_salvage(const char *name)
+{
+	note_lost_root(name);
+	each_item (struct write, write, &writes) {
+		if (!places_had_in_folder(number_of(write), name))
+			continue;
+		write->is_removed |= write->was_dropped;
+		write->is_displaced |= write->displaced_period != 0;
+	}
 }
 
 void judge_note_hole(const struct top *head)
@@ -393,7 +404,7 @@ void judge_note_hole(const struct top *head)
 		if (cid_equal(root, &head->version) && !has_destruction && !restored)
 			return;
 	if (losses_is_gone(&head->version)) {
-		judge_note_lost_root(head->name);
+		note_lost_root(head->name);
 		return;
 	}
 	losses_list_unreadable(head, &unreadable);

@@ -87,7 +87,7 @@ void judge_note_dead_disk(const struct machine *machine);
 void judge_note_return(const struct machine *machine);
 
 /* An older version takes the place of a head of the folder @name, whose root is gone. */
-void judge_note_lost_root(const char *name);
+void judge_note_root_salvage(const char *name);
 
 /* The present version @head lacks a block that is gone. */
 void judge_note_hole(const struct top *head);

@@ -12,6 +12,6 @@ WRAP("salvage_version",
 			 const struct salvage_io *io, struct buf *ret))
 {
 	if (salvage->lacks_root && losses_is_gone(&salvage->head.cid))
-		judge_note_lost_root(salvage->head.name);
+		judge_note_root_salvage(salvage->head.name);
 	return original_salvage(stamping, salvage, io, ret);
 }
