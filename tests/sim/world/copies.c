@@ -10,6 +10,7 @@
 #include "store/checks.h"
 #include "store/holes.h"
 #include "store/notes.h"
+#include "store/records.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/losses.h"
@@ -265,13 +266,27 @@ static void find_bad(void *arg, const struct cid *cid, const struct buf *bytes)
 	search->n_found += node_copy(search->node, cid)->state != BLOCK_INTACT;
 }
 
+/* Returns 1 if no member has the root of a record, which Kubo then cannot pin. */
+static int has_lost_record(struct daemon *daemon, void *arg)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+	struct store_txn *txn;
+	bool is_lost = false;
+
+	need(store_read(daemon->store, &txn) == 0);
+	while (!is_lost && holes_next_copy(txn, &copy.cid, &copy) == 0)
+		is_lost = records_of_cid(txn, &copy.cid).may_exist && losses_is_gone(&copy.cid);
+	store_read_end(txn);
+	return is_lost;
+}
+
 bool copies_are_intact(struct machine *machine)
 {
 	struct search search = { .node = node_of(machine) };
 
 	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
 		blocks_visit_tree(&pin->cid, find_bad, &search);
-	return search.n_found == 0;
+	return search.n_found == 0 && peer_call(machine, has_lost_record, NULL) != 1;
 }
 
 static void find_block(void *arg, const struct cid *cid, const struct buf *bytes)

@@ -27,7 +27,7 @@ void copies_start_scrub(struct machine *machine);
  * -EAGAIN with the reason in @e. */
 int copies_check_healed(struct machine *machine, struct err *e);
 
-/* Returns whether all trees that the Kubo of @machine pins are intact, also those of records. */
+/* Returns whether all trees that the Kubo of @machine pins are intact, and no record is lost. */
 bool copies_are_intact(struct machine *machine);
 
 /* Returns the number of copies that count on @machine, and have @block in their tree. */
