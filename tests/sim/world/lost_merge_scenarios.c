@@ -293,6 +293,28 @@ static void a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_
 	expect_file("trip/train.txt", train);
 }
 
+static void both_sides_of_a_merge_whose_root_is_lost_come_back_before_they_expire(void)
+{
+	struct cid root;
+	int hotel, train;
+
+	share_a_folder(2);
+	unplug(bob);
+	hotel = save(alice, "trip/hotel.txt");
+	train = save(bob, "trip/train.txt");
+	wait_for(STORE_TIME);
+	settle();
+	root = block_of(alice, "trip");
+	destroy_block(&root);
+	notice_damage();
+	expect_within(3 * MINUTE, alice, "trip/train.txt", train);
+	expect_within(MINUTE, bob, "trip/hotel.txt", hotel);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+	expect_file("trip/train.txt", train);
+	expect_conflicts(0);
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -306,5 +328,6 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_folder_without_stamps_comes_back_if_its_root_is_lost),
 	SCENARIO(an_older_head_takes_the_name_from_one_whose_root_is_lost),
 	SCENARIO(a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_apart),
+	SCENARIO(both_sides_of_a_merge_whose_root_is_lost_come_back_before_they_expire),
 	{ NULL },
 };
