@@ -130,14 +130,19 @@ static void expect_work_to_go_on(void)
 
 static void expect_own_copies(void)
 {
-	bool has_changed = false;
+	bool may_change = false;
 
 	each_item (const struct top, top, agreed_folders())
 		each_machine (machine)
 			if (is_holder(machine) && !strchr(top->name, '~') &&
 			    !should_hold(machine, &top->version))
-				has_changed |= set_copies(machine, top->name, "all");
-	if (has_changed)
+				may_change |= set_copies(machine, top->name, "all");
+	/* A salvage can wait for its turn for longer than an agreement takes. */
+	if (losses_look_at_heads() != HEADS_ARE_WHOLE) {
+		wait_for(MINUTE);
+		may_change = true;
+	}
+	if (may_change)
 		settle();
 	each_machine (machine)
 		if (is_holder(machine))
