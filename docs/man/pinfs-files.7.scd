@@ -333,7 +333,8 @@ that state is added as a conflict copy, once. The lost entry keeps its name, and
 is readable again if its content returns.
 
 If the first block of a version is lost, a holder stores its last readable
-version again when that has expired. The lost version stays as _NAME~abcd1234_.
+version again. If the holder has had that block, it waits until the readable
+version expires. The lost version stays as _NAME~abcd1234_.
 All of this needs *fuse.merge*.
 
 ## When changes of other peers appear

@@ -149,28 +149,22 @@ static bool is_transient(const struct family *family)
 	return false;
 }
 
-/* Returns whether the lost head includes @kept, and files/ may show a concurrent version instead.
- */
-static bool has_rival(const struct family *family, const struct version *kept)
+/* Programs may have seen a head whose root was here, and a backup would copy the older files. So
+ * the user has time to heal it until @kept expires. */
+static bool awaits_expiry(const struct family *family, const struct version *kept)
 {
-	if (!is_stamped(kept) || !succeeds(&family->head, kept))
-		return false;
-	for (size_t i = 0; i < family->n; i++) {
-		const struct version *other = &family->others[i];
+	struct hole_facts root;
 
-		if (other != kept && other->has_copy && is_stamped(other) &&
-		    !succeeds(kept, other) &&
-		    (other->state == HISTORY_PRESENT || succeeds(&family->head, other)))
-			return true;
-	}
-	return false;
+	holes_find(family->txn, &family->head.vector.cid, &root);
+	return kept->state == HISTORY_EARLIER &&
+	       (root.was_present || !succeeds(&family->head, kept));
 }
 
 /* Returns whether @kept is to be published in place of a head whose root is lost. A concurrent head
  * is published again only to take the name, because peers without copies know of no loss. */
 static bool replaces_root(const struct family *family, const struct version *kept)
 {
-	if ((kept->state == HISTORY_EARLIER && !has_rival(family, kept)) ||
+	if (awaits_expiry(family, kept) ||
 	    (kept->state == HISTORY_PRESENT && !(family->has_name && is_stamped(kept))))
 		return false;
 	for (size_t i = 0; i < family->n; i++) {

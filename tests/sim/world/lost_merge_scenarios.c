@@ -293,26 +293,20 @@ static void a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_
 	expect_file("trip/train.txt", train);
 }
 
-static void both_sides_of_a_merge_whose_root_is_lost_come_back_before_they_expire(void)
+/* A peer that hears no other one lets nothing expire for a long time. */
+static void the_only_survivor_replaces_a_root_that_never_arrived_without_waiting_for_an_expiry(void)
 {
-	struct cid root;
-	int hotel, train;
+	const int plan = share_a_folder(2);
 
-	share_a_folder(2);
-	unplug(bob);
-	hotel = save(alice, "trip/hotel.txt");
-	train = save(bob, "trip/train.txt");
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
 	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	wait_for(5 * MINUTE);
+	remove_peer(alice, bob);
+	await_name(alice, "", "trip~");
 	settle();
-	root = block_of(alice, "trip");
-	destroy_block(&root);
-	notice_damage();
-	expect_within(3 * MINUTE, alice, "trip/train.txt", train);
-	expect_within(MINUTE, bob, "trip/hotel.txt", hotel);
-	settle();
-	expect_file("trip/hotel.txt", hotel);
-	expect_file("trip/train.txt", train);
-	expect_conflicts(0);
+	expect_file("trip/plan.txt", plan);
 }
 
 const struct scenario lost_merge_scenarios[] = {
@@ -328,6 +322,7 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_folder_without_stamps_comes_back_if_its_root_is_lost),
 	SCENARIO(an_older_head_takes_the_name_from_one_whose_root_is_lost),
 	SCENARIO(a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_apart),
-	SCENARIO(both_sides_of_a_merge_whose_root_is_lost_come_back_before_they_expire),
+	SCENARIO(
+	    the_only_survivor_replaces_a_root_that_never_arrived_without_waiting_for_an_expiry),
 	{ NULL },
 };
