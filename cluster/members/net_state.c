@@ -190,6 +190,19 @@ static bool has_no_listeners(const struct net_state *ns, const struct cluster_ne
 	       gossip_subscribers(pubsub_gossip(ns->opt->pubsub), topic) == 0;
 }
 
+/* A member that has never met this peer cannot dial it, and the peer that knew both may be gone. */
+static void dial_if_isolated(const struct inspection *inspection)
+{
+	const struct cluster_unreached *all = (const void *)inspection->unreached.data;
+	const struct net_state *ns = inspection->ns;
+
+	if (inspection->net.trusted_connected > 0)
+		return;
+	for (size_t i = 0; i < inspection->unreached.len / sizeof(*all); i++)
+		if (!ns->is_removed(ns->arg, &all[i].peer))
+			host_keep(ns->opt->host, &all[i].peer);
+}
+
 void net_state_take(struct net_state *ns)
 {
 	struct inspection inspection = {
@@ -208,6 +221,7 @@ void net_state_take(struct net_state *ns)
 	host_each(ns->opt->host, inspect_connected, &inspection);
 	detect_nat(&inspection, own, n);
 	report_unsupported(&inspection);
+	dial_if_isolated(&inspection);
 	inspection.net.n_cloned =
 	    pubsub_cloned(ns->opt->pubsub, inspection.net.cloned, CLUSTER_NAMED_MAX);
 	if (inspection.net.trusted_known < named)

@@ -40,7 +40,8 @@ void net_state_init(struct net_state *ns);
 /* Frees the memory of the snapshot. */
 void net_state_deinit(struct net_state *ns);
 
-/* Replaces the snapshot by the current state of the network. Runs on the loop's thread. */
+/* Replaces the snapshot by the current state of the network. If no trusted peer is connected, also
+ * dials the known ones. Runs on the loop's thread. */
 void net_state_take(struct net_state *ns);
 
 /* Copies the counters of the snapshot to @ret. */

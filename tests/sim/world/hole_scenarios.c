@@ -462,7 +462,20 @@ static void a_laptop_does_not_give_the_name_to_its_own_head_if_the_root_is_lost(
 	expect_within(MINUTE, bob, "trip/plan.txt", plan);
 }
 
+static void survivors_that_have_never_met_connect_to_each_other(void)
+{
+	share_a_folder(2);
+	unplug(bob);
+	wait_for(10 * SECOND);
+	add_member(carol, HOLDER);
+	wait_for(MINUTE);
+	destroy_machine(alice);
+	save(carol, "trip/hotel.txt");
+	settle();
+}
+
 const struct scenario hole_scenarios[] = {
+	SCENARIO(survivors_that_have_never_met_connect_to_each_other),
 	SCENARIO(a_laptop_names_a_missing_file_until_it_heals_even_if_it_is_off_then),
 	SCENARIO(a_laptop_remembers_a_missing_file_without_the_holder_until_it_is_removed),
 	SCENARIO(a_laptop_misses_no_file_that_another_holder_has),
