@@ -28,6 +28,7 @@ struct step {
 	struct stamped_entry theirs; /* the entry of the target */
 	bool is_conflict;
 	bool is_compared;
+	bool is_opened; /* A top-level name that was only moved becomes a folder of the overlay. */
 };
 
 struct carry {
@@ -424,6 +425,12 @@ static int plan_root(struct carry *carry)
 	r = build_link(&carry->job->build, &target->cid, 0, &step->theirs.link);
 	if (r < 0 || !is_present(&step->theirs))
 		return r < 0 ? r : can_be_folder(carry, &root);
+	if (!is_open_folder(&root) && carry->order->links_base && can_be_folder(carry, &root)) {
+		r = is_readable_folder(carry, &step->theirs.link);
+		step->is_opened = r == 1;
+		if (r != 0)
+			return r;
+	}
 	if (!is_open_folder(&root))
 		return !root.draft.since_ns &&
 		       (!root.changed || links_to(&step->theirs, &root.built));
@@ -470,6 +477,10 @@ static void set_base(struct carry *carry, const struct step *step, struct inode 
 	if (!is_present(&step->theirs)) {
 		empty_base(overlay, inode);
 		return;
+	}
+	if (step->is_opened) {
+		empty_base(overlay, inode);
+		inode->changed = 0;
 	}
 	link_cid(&step->theirs.link, &inode->base.cid);
 	inode->base.blocks = step->theirs.link.blocks;
@@ -539,7 +550,7 @@ static int add_step(struct carry *carry, const struct visit *visit, const struct
 		return 0;
 	}
 	if (inode.parent == OVERLAY_ROOT && carry->order->links_base &&
-	    (is_open_folder(&inode) || !is_present(&step->theirs))) {
+	    (is_open_folder(&inode) || step->is_opened || !is_present(&step->theirs))) {
 		struct inode hole;
 
 		link_to_base(overlay, &inode, inode.number, &hole);

@@ -101,6 +101,7 @@ struct change {
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
 	/* Since when builds lack a block that no reachable member has; 0 if they do not. */
 	int64_t missed_ms;
+	int64_t lost_ms; /* While @missed_ms is set: since when the block is lost, or 0. */
 	/* Before this time, overlay_rebase does not move the name to a version of another peer. */
 	int64_t follow_ms;
 	/* Until this time, files that are open for writing can delay such a version. It is 0 unless

@@ -26,6 +26,10 @@
  * learns of newer versions meanwhile, and a node outside the cluster can send the block. */
 #define PATIENCE_MS 30000
 
+/* A rename ends the pin of its base, and with it the salvage of that head. So it leaves the holders
+ * this time to publish the version that they have kept (folders/merging/losses.h). */
+#define SALVAGE_MS (2 * 60 * 1000)
+
 static int ask_is_safe(const struct version_io *io, const struct cid *cid)
 {
 	int r;
@@ -249,7 +253,10 @@ static int take_remedy(struct job *job, const struct inode *root, const struct v
 	if (fate != FATE_LOST)
 		return 0;
 	r = is_version ? move_onto_head(job, base, false) : 0;
-	return r != 0 ? r : move_onto_empty_folder(job, root, is_version);
+	if (r != 0 || (use_of(job, &root->base.cid) == NAME_CAN_GET &&
+		       job->overlay->now_ms < job->change->lost_ms + SALVAGE_MS))
+		return r;
+	return move_onto_empty_folder(job, root, is_version);
 }
 
 int job_outlive_base(struct job *job, int failure)
@@ -270,6 +277,10 @@ int job_outlive_base(struct job *job, int failure)
 	io->unlock(io->arg);
 	fate = io->ask_for_block(io->arg, &job->missing);
 	io->lock(io->arg);
+	if (fate != FATE_LOST)
+		change->lost_ms = 0;
+	else if (!change->lost_ms || !change->missed_ms)
+		change->lost_ms = job->overlay->now_ms;
 	if (fate == FATE_OPEN)
 		change->missed_ms = 0;
 	else if (!change->missed_ms)

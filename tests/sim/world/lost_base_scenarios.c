@@ -240,6 +240,47 @@ static void a_shared_folder_whose_root_is_lost_can_be_renamed(void)
 	rename_a_lost_root(2);
 }
 
+/* Returns the write that only the dead bob has. */
+static int rename_an_awaited_root(void)
+{
+	int hotel;
+
+	add_member(carol, ON_DEMAND);
+	settle();
+	block_kubo(bob);
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	rename_folder(carol, "trip", "summer");
+	wait_for(5 * MINUTE);
+	return hotel;
+}
+
+static void a_renamed_folder_gets_the_files_of_a_lost_root_that_returns(void)
+{
+	const int plan = share_a_folder(2);
+	const int hotel = rename_an_awaited_root();
+
+	settle();
+	expect_file("summer/plan.txt", plan);
+	revive_machine(bob);
+	settle();
+	expect_readable(hotel);
+}
+
+/* The full disk delays the salvage. */
+static void the_rename_of_a_lost_root_waits_for_its_salvage(void)
+{
+	const int plan = share_a_folder(2);
+
+	rename_an_awaited_root();
+	remove_peer(carol, bob);
+	set_disk_full(alice, true);
+	wait_for(MINUTE);
+	settle();
+	expect_file("summer/plan.txt", plan);
+}
+
 static void the_only_survivor_stores_its_changes_of_a_lost_root(void)
 {
 	int hotel;
@@ -282,6 +323,8 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(a_reset_keeps_the_changes_that_no_holder_has_copied),
 	SCENARIO(a_pin_whose_root_is_lost_can_be_renamed),
 	SCENARIO(a_shared_folder_whose_root_is_lost_can_be_renamed),
+	SCENARIO(a_renamed_folder_gets_the_files_of_a_lost_root_that_returns),
+	SCENARIO(the_rename_of_a_lost_root_waits_for_its_salvage),
 	SCENARIO(the_only_survivor_stores_its_changes_of_a_lost_root),
 	{ NULL },
 };

@@ -34,6 +34,20 @@ static struct buf agreed_names, used_names, namesakes;
 static struct buf earlier_namings; /* struct naming: those by users, of earlier periods */
 static struct buf earlier_renames; /* struct rename, of earlier periods */
 
+/* A lost base can be a conflict copy inside its own folder. Its files are then conflict copies of
+ * the paths that they had. */
+static void leave_linked_base(struct place *place)
+{
+	const char *below = strchr(place->rest + 1, '/');
+	char name[NAME_BYTES];
+
+	if (!below)
+		return;
+	snprintf(name, sizeof(name), "%.*s", (int)(below - place->rest - 1), place->rest + 1);
+	if (names_contain(&used_names, name))
+		memmove(place->rest, below, strlen(below) + 1);
+}
+
 struct place place_of(const char *path)
 {
 	const size_t top_length = strcspn(path, "/");
@@ -50,6 +64,8 @@ struct place place_of(const char *path)
 		place.is_copy = true;
 		memmove(suffix, end, strlen(end) + 1);
 	}
+	if (place.is_copy)
+		leave_linked_base(&place);
 	return place;
 }
 
