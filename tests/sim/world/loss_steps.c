@@ -11,6 +11,7 @@
 #include "tests/sim/world/tally.h"
 
 static bool is_awaited[MACHINES_MAX];
+static bool has_lasting_ping; /* A machine has died while its clock was ahead of another one. */
 
 /* ---- blocks ---- */
 
@@ -102,6 +103,8 @@ void destroy_machine(struct machine *machine)
 		cut_power(machine);
 	tell("the machine of %s is gone", machine->name);
 	is_awaited[machine->index] = true;
+	each_machine (other)
+		has_lasting_ping |= machine->clock_error_ns > other->clock_error_ns;
 	causes_note_outage();
 	judge_note_backup(machine);
 	losses_begin();
@@ -180,6 +183,13 @@ int upload_half(struct machine *machine, const char *path)
 }
 
 /* ---- time ---- */
+
+void let_last_ping_expire(void)
+{
+	if (has_lasting_ping)
+		sleep_for(DAY);
+	has_lasting_ping = false;
+}
 
 void let_a_week_pass(void)
 {

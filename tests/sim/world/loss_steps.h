@@ -44,3 +44,6 @@ int upload_half(struct machine *machine, const char *path);
 
 /* Lets eight days pass, and then each running peer collect garbage. */
 void let_a_week_pass(void);
+
+/* Sleeps for a day if a dead machine's clock was ahead. Its last ping can be valid for so long. */
+void let_last_ping_expire(void);

@@ -307,6 +307,7 @@ void settle(void)
 			repin_if_asked();
 		}
 		if (may_await_loss() && !has_slept && time_running() > began + LOSS_PATIENCE) {
+			let_last_ping_expire();
 			sleep_for(8 * DAY);
 			tally(WEEK_FOR_LOSS);
 			has_slept = true;
