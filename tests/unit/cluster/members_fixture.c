@@ -60,6 +60,11 @@ int host_connect(struct host *h, const struct peerid *id, host_connect_done done
 	return 0;
 }
 
+void host_keep(struct host *host, const struct peerid *peer)
+{
+	host_keep_mutual(host, peer);
+}
+
 void host_keep_mutual(struct host *h, const struct peerid *id)
 {
 	fix_net.kept |= 1u << fix_number(id);
