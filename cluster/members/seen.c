@@ -24,11 +24,11 @@
 /* peer_entry.number is the running time in seconds since which the member has been silent, or 0 if
  * it was up at the last save. So a crash can only make a silence seem shorter. */
 struct seen {
-	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
-	uint64_t version; /* monitor_version at the last tick */
-	bool is_unsaved;  /* @list has later times than SEEN_FILE */
+	struct buf list;   /* struct peer_entry; the loop's thread changes it under cluster.lock */
+	uint64_t version;  /* monitor_version at the last tick */
+	bool is_unsaved;   /* @list has later times than SEEN_FILE */
 	size_t synced_len; /* the length of the list in SYNCED_FILE */
-	int64_t saved_ms; /* the monotonic time of the start, or of the last save */
+	int64_t saved_ms;  /* the monotonic time of the start, or of the last save */
 	atomic_bool had_member; /* this peer has ever noted a member */
 };
 

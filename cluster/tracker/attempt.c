@@ -474,7 +474,9 @@ static void on_fetched(void *arg, int status, struct kubo_walk_result *result, c
 	*result = (struct kubo_walk_result){ .bytes = 0 };
 	if (op->was_listed && partial_lacks_root(&op->cid, &op->check.result)) {
 		pin_fetched(op, e);
-	} else if (!has_ended && status == -EIO && op->check.result.n_bad > 0) {
+		return;
+	}
+	if (!has_ended && status == -EIO && op->check.result.n_bad > 0) {
 		fail_incomplete(op, e);
 	} else if (status == -ESTALE) {
 		end_for_bad_base(op, e);

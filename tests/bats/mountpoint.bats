@@ -212,12 +212,12 @@ crash() {
 # bats test_tags=root
 @test "the peer ends when its mount point is unmounted, also if a container still has the mount" {
 	local container
+	mkdir -p "$H/pinfs" # The peer would remove a folder that it has made, and so end the container's mount.
 	start
 	unshare --mount --propagation private sleep 60 3>&- &
 	container=$!
 	wait_for 5 runs "$container" sleep
 	fusermount3 -u "$H/pinfs"
-	mkdir -p "$H/pinfs"
 	mount -t tmpfs other "$H/pinfs" # must stay
 	wait_for 10 gone "$PID"
 	wait "$PID"
