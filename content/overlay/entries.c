@@ -373,7 +373,9 @@ static void unlink_node(struct overlay *overlay, struct slot *slot)
 	node_remove(&overlay->nodes, slot->node);
 }
 
-static int note_removal(struct overlay *overlay, const struct slot *slot)
+/* The removal of a top-level name can give it another base. One batch has both, because the old
+ * content would otherwise replace that base after a failure. */
+static int commit_removal(struct overlay *overlay, struct slot *slot)
 {
 	const bool whole = slot->folder == OVERLAY_ROOT;
 	struct name_state state;
@@ -382,12 +384,17 @@ static int note_removal(struct overlay *overlay, const struct slot *slot)
 	change_read_state(overlay, slot->change, &state);
 	if (cid_defined(&state.base) && (whole || !slot->inode.changed))
 		r = overlay->base->may_remove(overlay->arg, slot->change, whole, &state.base);
-	if (r < 0 || !whole)
+	if (r < 0)
 		return r;
+	redo_begin(&overlay->log);
+	unlink_inode(overlay, slot);
+	slot_set(overlay, slot, 0);
+	if (!whole)
+		return overlay_commit(overlay, NULL, 0);
 	state.moved = false;
 	state.moved_root = 0;
 	state.ended = redo_next(&overlay->log);
-	return change_commit(overlay, slot->change, &state);
+	return change_end_batch(overlay, slot->change, &state);
 }
 
 int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder)
@@ -405,14 +412,7 @@ int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, b
 	r = check_removable(overlay, &slot, is_folder);
 	if (r != 0)
 		goto out;
-	r = note_removal(overlay, &slot);
-	if (r != 0)
-		goto out;
-
-	redo_begin(&overlay->log);
-	unlink_inode(overlay, &slot);
-	slot_set(overlay, &slot, 0);
-	r = overlay_commit(overlay, NULL, 0);
+	r = commit_removal(overlay, &slot);
 	if (r < 0)
 		goto out;
 	slot_note_free(&slot);
