@@ -81,6 +81,20 @@ static int confirm_survey(struct store_txn *txn, struct outcome *outcome)
 	return holes_update(txn, &copy);
 }
 
+/* A version of the history whose root a scrub has fetched again is no longer gone. So it gets a
+ * survey, and a frame. */
+static int note_returned_root(struct store_txn *txn, const struct cid *cid)
+{
+	struct check_record record;
+	struct partial_copy copy;
+
+	if (checks_get(txn, cid, &record) < 0 || !record.is_gone ||
+	    !partial_read(txn, cid, &copy) || !copy.has_root)
+		return 0;
+	record.is_gone = false;
+	return checks_put(txn, cid, &record);
+}
+
 /* A survey that new damage or an unpin has overtaken is dropped. */
 static int write_damage(struct store_txn *txn, struct outcome *outcome)
 {
@@ -111,6 +125,8 @@ static int write_damage(struct store_txn *txn, struct outcome *outcome)
 	if (r == 0 && check->result.n_bad > 0 && (is_left || (reasons & KEEP_AS_COPY)) &&
 	    (check->is_scrub || findings.is_surveyed))
 		r = partial_save(txn, &findings, &outcome->holes_change);
+	if (r == 0 && !(reasons & KEEP_FOR_PINSET))
+		r = note_returned_root(txn, &outcome->cid);
 	if (r == 0)
 		r = holes_review(txn, &outcome->cid);
 	return r < 0 ? r : 0;
