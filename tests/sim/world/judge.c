@@ -50,6 +50,7 @@ struct write {
 	bool is_agreed_copy;                  /* It was a conflict copy at the last agreement. */
 	const struct machine *folder_remover; /* who has removed its folder, or NULL */
 	bool was_moved;                       /* In any period, a user has tried to move it. */
+	bool has_lost_successor;              /* The write that replaced it was endangered. */
 	enum counter may_return; /* the exception by which it may come back in this period */
 
 	/* Rule 5. The times are as time_passed gives them. */
@@ -334,8 +335,10 @@ void judge_note_endangered(int number, const struct machine *dead_disk)
 		tell("  that endangers write %d", number);
 	write->endangered |=
 	    dead_disk && !is_member(dead_disk) ? 1u << dead_disk->index : BY_DAMAGE;
-	if (write->replaced != NO_WRITE)
-		write_of(write->replaced)->may_return = SIGHT_LOSS;
+	if (write->replaced == NO_WRITE)
+		return;
+	write_of(write->replaced)->may_return = SIGHT_LOSS;
+	write_of(write->replaced)->has_lost_successor = true;
 }
 
 void judge_note_dead_disk(const struct machine *machine)
@@ -352,6 +355,8 @@ void judge_note_return(const struct machine *machine)
 {
 	each_item (struct write, write, &writes) {
 		write->endangered &= ~(1u << machine->index);
+		if (write->has_lost_successor)
+			write->may_return = SIGHT_RESTORED;
 		if (write->is_awaited && !write->endangered) {
 			write->is_acknowledged = true;
 			write->is_gone = write->is_awaited = false;
