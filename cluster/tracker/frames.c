@@ -244,8 +244,9 @@ static void on_built(void *arg, int status, const struct err *e)
 		submit(tracker, write_forgotten, on_last_batch);
 		return;
 	}
+	/* Each pass gets here, so retries of all copies could keep this one from its turn. */
 	if (status == -EEXIST)
-		tracker_retry_holes(tracker);
+		cid_copy(&tracker->mending.filled, &tracker->frames.copy.cid);
 	if (is_damaged)
 		submit(tracker, write_damage, on_damage_written);
 	else if (!end_if_failed(tracker, status, e))

@@ -143,29 +143,6 @@ static bool awaits_base(const struct tracker *tracker)
 	return false;
 }
 
-void mending_continue(struct tracker *tracker)
-{
-	struct tracker_mending *mending = &tracker->mending;
-	struct store_txn *txn;
-
-	if (tracker->closing)
-		return;
-	list_each_entry (struct op, op, &tracker->ops.running, link)
-		ask_if_stalled(op);
-	if (!mending->is_searching && tracker->partials.history_is_due) {
-		mending->is_searching = true;
-		mending->list = KEEP_LIST_LAST_VERSIONS;
-		mending->retries = mending->retries_next;
-		mending->retries_next = tracker->partials.history_is_due = false;
-	}
-	if (!mending->is_searching || mending->recheck.is_running ||
-	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
-	    awaits_base(tracker) || store_read(tracker->opt.store, &txn) < 0)
-		return;
-	search(tracker, txn);
-	store_read_end(txn);
-}
-
 /* ---- retries ---- */
 
 /* Kubo continues to wait for a block that it has imported, so a stalled fetch begins again. Any
@@ -185,6 +162,46 @@ static void retry(struct tracker *tracker, const struct store_txn *txn, const st
 		tracker_restart_fetch(tracker, cid);
 	if (status.status == STATUS_PIN_ERROR || (!op && pin_state_is_handover(&status)))
 		tracker_recover(tracker, cid);
+}
+
+static void retry_filled(struct tracker *tracker)
+{
+	struct cid *cid = &tracker->mending.filled;
+	struct store_txn *txn;
+
+	if (!cid_defined(cid) || store_read(tracker->opt.store, &txn) < 0)
+		return;
+	if (!(keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET))
+		tracker->mending.retries_next = tracker->partials.history_is_due = true;
+	retry(tracker, txn, cid);
+	cid->len = 0;
+	store_read_end(txn);
+}
+
+/* ---- starting the work ---- */
+
+void mending_continue(struct tracker *tracker)
+{
+	struct tracker_mending *mending = &tracker->mending;
+	struct store_txn *txn;
+
+	if (tracker->closing)
+		return;
+	list_each_entry (struct op, op, &tracker->ops.running, link)
+		ask_if_stalled(op);
+	retry_filled(tracker);
+	if (!mending->is_searching && tracker->partials.history_is_due) {
+		mending->is_searching = true;
+		mending->list = KEEP_LIST_LAST_VERSIONS;
+		mending->retries = mending->retries_next;
+		mending->retries_next = tracker->partials.history_is_due = false;
+	}
+	if (!mending->is_searching || mending->recheck.is_running ||
+	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
+	    awaits_base(tracker) || store_read(tracker->opt.store, &txn) < 0)
+		return;
+	search(tracker, txn);
+	store_read_end(txn);
 }
 
 void mending_tick(struct tracker *tracker)

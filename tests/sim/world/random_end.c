@@ -91,6 +91,15 @@ static bool look_at_leftovers(struct machine *machine)
 	return has_any;
 }
 
+/* Returns whether pinfs has refused a collection to protect content that is just returning. */
+static bool is_healing(struct machine *machine)
+{
+	static struct buf problems;
+
+	files_check_health(machine, &problems);
+	return strstr((const char *)problems.data, "has returned, and is not checked yet") != NULL;
+}
+
 static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
@@ -101,7 +110,8 @@ static void expect_garbage_to_go(struct machine *machine)
 	need(node_store(node_of(machine), &garbage, text, sizeof(text)));
 	wait_for(MILLISECOND);
 	collect_through_peer(machine);
-	if (node_block(node_of(machine), &garbage) && look_at_leftovers(machine)) {
+	if (node_block(node_of(machine), &garbage) &&
+	    (look_at_leftovers(machine) || is_healing(machine))) {
 		wait_for(5 * MINUTE);
 		collect_through_peer(machine);
 	}
