@@ -5,6 +5,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/judge.h"
 #include "tests/sim/world/losses.h"
+#include "tests/sim/world/places.h"
 #include "types/pin_json.h"
 #include "types/version_info.h"
 #include "types/version_vector.h"
@@ -53,12 +54,23 @@ static bool has_rival(const struct buf *heads, const struct head *head)
 	return false;
 }
 
+static bool has_name(const struct buf *heads, const char *name)
+{
+	each_item (const struct head, head, heads)
+		if (strcmp(head->top.name, name) == 0)
+			return true;
+	return false;
+}
+
 void dumps_note_import(const struct machine *machine, const struct buf *dump, bool is_certain)
 {
 	struct buf heads = BUF_INIT(0), tree = BUF_INIT(0);
 
 	judge_note_import(machine);
 	list_heads(dump, &heads);
+	buf_each_text (name, places_ever_used())
+		if (!has_name(&heads, name))
+			judge_note_omitted(machine, name);
 	each_item (const struct head, head, &heads) {
 		const bool is_whole = losses_note_import(&head->top);
 

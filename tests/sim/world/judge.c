@@ -433,6 +433,13 @@ void judge_note_import(const struct machine *machine)
 	note_folder_change();
 }
 
+void judge_note_omitted(const struct machine *machine, const char *name)
+{
+	each_item (struct write, write, &writes)
+		if (!write->folder_remover && places_had_in_folder(number_of(write), name))
+			write->folder_remover = machine;
+}
+
 void judge_note_imported(const struct machine *machine, const struct shown *file, bool must_return)
 {
 	struct write *write = write_of(file->write);

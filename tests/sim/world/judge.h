@@ -102,6 +102,9 @@ void judge_note_set_aside(const struct cid *root);
 /* A dump may have been imported on the machine, which sets all folders back. */
 void judge_note_import(const struct machine *machine);
 
+/* That dump lacks the folder @name, so the import removes it. */
+void judge_note_omitted(const struct machine *machine, const char *name);
+
 /* That dump has @file. With @must_return, the import has to bring it back. */
 void judge_note_imported(const struct machine *machine, const struct shown *file, bool must_return);
 

@@ -399,7 +399,8 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 		tally(is_lenient ? NAME_LENIENT : RULE_NAME);
 		if (entry->write != ENTRY_FOLDER)
 			check_file(entry, follows);
-		else if (!is_lenient && !strpbrk(entry->path, "/~"))
+		else if (!is_lenient && entry->access == ENTRY_READABLE &&
+			 !strpbrk(entry->path, "/~"))
 			check_folder(entry->path);
 	}
 	each_item (const struct naming, naming, &namings)
