@@ -103,8 +103,9 @@ struct blocks {
 	/* Until this monotonic time, other nodes are not asked for accepted holes, because they
 	 * have just failed to send one. So a folder with many holes costs a program one wait. */
 	int64_t skips_holes_ms;
-	atomic_bool
-	    has_no_holes; /* The store is known to have no partial copy. It needs no lock. */
+	/* The next two fields need no lock. */
+	atomic_bool has_no_holes;         /* The store is known to have no partial copy. */
+	_Atomic int64_t holes_changed_ms; /* the monotonic time of the last content_note_holes */
 };
 
 /* Initializes a zeroed cache. */

@@ -403,7 +403,10 @@ static int explain(struct content_task *task, const struct block *block, const s
 static bool is_answer(const struct content_task *task, const struct block *block,
 		      enum block_reach reach)
 {
-	return task_accepts_failure(task, block->failed_ms) &&
+	const int64_t changed_ms = atomic_load(&task->content->blocks.holes_changed_ms);
+	const bool may_be_healed = block->failed_ms < changed_ms && changed_ms <= task->began_ms;
+
+	return task_accepts_failure(task, block->failed_ms) && !may_be_healed &&
 	       (block->reach <= reach || (block->status != -ENOENT && block->status != -ETIMEDOUT));
 }
 

@@ -283,6 +283,7 @@ void content_note_pinset(struct content *content)
 void content_note_holes(struct content *content)
 {
 	atomic_store(&content->blocks.has_no_holes, false);
+	atomic_store(&content->blocks.holes_changed_ms, clock_mono_ms());
 	atomic_store(&content->leases.has_new_holes, true);
 	wake_thread(&content->leases);
 }

@@ -41,9 +41,12 @@ static void append_line(int write, struct buf *bytes)
 
 int files_number_in(const uint8_t *data, size_t n)
 {
+	char digits[8] = "";
+
 	if (n == 0 || !memmem(data, n, NUMBER_TEXT, strlen(NUMBER_TEXT)))
 		return 0;
-	return (int)strtol((const char *)data, NULL, 10);
+	memcpy(digits, data, n < sizeof(digits) ? n : sizeof(digits) - 1);
+	return (int)strtol(digits, NULL, 10);
 }
 
 static void make_bytes(int write, struct buf *ret)
