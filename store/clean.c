@@ -6,6 +6,8 @@
 #include "store/records.h"
 #include "store/status.h"
 
+#define MARKED_UNPINS_MAX 4096 /* A reset has to stay quick, and to work on a nearly full disk. */
+
 /* A version that no other peer has gets a record, by which it is reported and can be brought back.
  */
 static int record_unshared(struct store_txn *txn)
@@ -21,6 +23,22 @@ static int record_unshared(struct store_txn *txn)
 	return r;
 }
 
+/* Kubo keeps the pins whose unpin is dropped, and that of an interrupted upload can lack blocks. A
+ * check record marks them as this peer's own, so that they can get a frame. */
+static int mark_pending_unpins(struct store_txn *txn)
+{
+	static const struct check_record doubted = { .is_doubted = true };
+	struct unpin_row row = { .sequence = 0 };
+	struct check_record record;
+	int r = 0;
+
+	for (int i = 0; r == 0 && i < MARKED_UNPINS_MAX && unpin_next(txn, row.sequence, &row) == 0;
+	     i++)
+		if (checks_get(txn, &row.cid, &record) < 0)
+			r = checks_put(txn, &row.cid, &doubted);
+	return r;
+}
+
 static int make_current(struct store *store, const struct generation *fresh)
 {
 	struct generation *old;
@@ -33,6 +51,9 @@ static int make_current(struct store *store, const struct generation *fresh)
 	old = txn->gen;
 	if (status_any_was_pinned(txn)) /* Kubo's pins stay. */
 		r = status_set_history_lost(txn, true);
+	if (r < 0)
+		goto out_abort;
+	r = mark_pending_unpins(txn);
 	if (r < 0)
 		goto out_abort;
 	r = unpins_clear(txn);

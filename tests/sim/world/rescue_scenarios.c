@@ -165,6 +165,28 @@ static void a_collection_restores_a_lost_temporary_pin(void)
 	expect_block(alice, &added, true);
 }
 
+static void a_broken_temporary_pin_that_a_reset_has_left_stops_only_one_collection(void)
+{
+	static const uint8_t empty_folder[] = { 0x0a, 0x02, 0x08, 0x01 };
+	struct cid root, garbage;
+
+	set_up_cluster(1);
+	cid_of_block(CODEC_DAG_PB, empty_folder, sizeof(empty_folder), &root);
+	need(node_store(node_of(alice), &root, empty_folder, sizeof(empty_folder)));
+	peer_call(alice, begin_upload, &root);
+	wait_for(SECOND);
+	reset_state(alice);
+	kill_pinfs(alice);
+	node_spoil(node_of(alice), &root, BLOCK_MISSING);
+	start(alice);
+	garbage = store_a_block(alice);
+	for (int i = 0; i < 2; i++) {
+		wait_for(2 * MINUTE);
+		collect_through_peer(alice);
+		expect_block(alice, &garbage, i == 0);
+	}
+}
+
 static void content_that_was_added_stays_until_raft_has_decided_about_its_pin(void)
 {
 	struct cluster_request *rq = cluster_change_new(1);
@@ -216,6 +238,7 @@ const struct scenario rescue_scenarios[] = {
 	SCENARIO(after_a_loss_of_pins_automatic_collections_wait_for_the_dismissal),
 	SCENARIO(an_empty_kubo_is_filled_again_and_is_no_loss_of_pins),
 	SCENARIO(a_collection_restores_a_lost_temporary_pin),
+	SCENARIO(a_broken_temporary_pin_that_a_reset_has_left_stops_only_one_collection),
 	SCENARIO(content_that_was_added_stays_until_raft_has_decided_about_its_pin),
 	{ NULL },
 };
