@@ -66,9 +66,13 @@ While Kubo lacks a file of one raw block, the size that its folder states is
 shown. If that was too small, the next open fails once with EIO, so that no copy
 is cut short.
 
-A file or folder in _status/damaged_ can be removed, renamed and replaced. Its
-backups are protected as follows. The error is EIO within a second, or that of
-the timeout while an upload is merely interrupted.
+A file or folder in _status/damaged_ is *missing*. It is *lost* once each other
+peer has said that it lacks the content, was removed, or has been silent while
+this peer has run for *fuse.versions_days*. Content that returns still heals it.
+
+A missing entry can be removed, renamed and replaced. The following calls fail,
+so that no program destroys its backup. They give EIO within a second, or time
+out while an upload is merely interrupted.
 
 - Opening such a file only for reading fails. With O_RDWR, its other parts can
   be read.
@@ -82,12 +86,12 @@ the timeout while an upload is merely interrupted.
 ## When the present version cannot be fetched
 
 A holder keeps its version of a folder, even beyond its expiry, until it has a
-later one in which nothing further is missing. It shows this version while the
-writer of the present one is down, and for 5 minutes after a fetch has failed or
-taken 10 s. If the present version is a merge, the peer keeps all sides that it
-has, and shows the one with its own changes. Once the present version has been
-complete here, or lacks only content that is no longer awaited, it is always
-shown.
+later one without new missing files. It shows this version while the writer of
+the present one is down, and for 5 minutes after a fetch has failed or taken
+10 s. If the present version is a merge, the peer keeps all sides that it has,
+and shows the one with its own changes. Once the present version has been
+complete here, or lacks only content for which this peer no longer waits, it is
+always shown.
 
 In a folder with stamps, a peer never falls back to a version that lacks a
 change which it has saved. It shows an incomplete version instead, whose missing
@@ -144,7 +148,7 @@ this peer, has all earlier changes on its disk, or it returns the reason why
 that is not possible. Just after another peer has become unreachable, it can
 take 5 seconds longer. _status/files_ lists the name until another peer has it,
 unless only one copy is wanted. *sync files/* waits for all names.
-Older files can be missing on that holder, but only if this peer lacks them too.
+Older files can be missing on the holder, but only if this peer lacks them too.
 
 Reading _files/NAME~stored_ does the same and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
@@ -342,8 +346,9 @@ All of this needs *fuse.merge*.
 While a peer has unstored changes in a folder, the version of another peer can
 appear later:
 
-- It appears only when this peer has fetched all of it, or a holder has if this
-  peer is none. A version that this peer is storing has to be stored first.
+- It appears only when this peer has fetched it, or a holder has if this peer is
+  none. Lost files do not delay it. A version that this peer is storing has to
+  be stored first.
 - If both sides have changed the same file, database or repository, or have made
   the same subfolder, it appears when the changes of this peer are stored and
   merged. The same holds if this peer has changed over 1000 entries in the same

@@ -353,7 +353,8 @@ a wrong one, and fetches wrong or lost blocks from other peers. If none has the
 block, a read fails with EIO, the pin gets the status _pin_error_, and
 _status/damaged_ names the path. The pin is retried until a peer with a copy is
 up, or until the same block is written again, as by _archive/heal_, or by
-*cp -p* of the good file to _files/_.
+*cp -p* of the good file to _files/_. The other files of the folder keep
+working; see "Missing content" in *pinfs-files*(7).
 
 Kubo fetches a block only after the wrong one is removed. In a repository that
 *pinfs* has created and can write to, it moves that block to _blocks/.damaged_.

@@ -264,7 +264,8 @@ This section describes the connection to Kubo. The prefix is
 	With true, the peer never unpins in Kubo, except for the temporary pin of an
 	upload that ends while *pinfs* runs. Unpins have the status unpin\_error
 	until a start without this option carries them out, unless the CID is pinned
-	again.
+	again. A copy that lacks a block keeps its pin too, which makes garbage
+	collections fail.
 
 *heal_with_repo_verify* = false
 	With true, *pinfs* also heals wrong blocks in a repository that it has not
@@ -317,7 +318,8 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days, or for an hour; see
 	*pinfs-files*(7). For the pin of a version, the value of the peer that
-	replaces it counts. For its records, each peer uses its own value.
+	replaces it counts. For its records, each peer uses its own value. A peer
+	also waits this long for a silent peer that may have missing files.
 
 *keep_records* = true
 	The peer keeps records, its own history of the folders that it holds; see
