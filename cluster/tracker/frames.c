@@ -346,11 +346,15 @@ static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 static void on_unkept_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct tracker *tracker = arg;
+	struct tracker_frames *frames = &tracker->frames;
 
 	if (end_if_failed(tracker, status, e))
 		return;
 	if (kind == KUBO_UNPINNED)
 		submit(tracker, write_forgotten, on_last_batch);
+	else if (frames->may_change && frames->copy.is_framed)
+		check_started(tracker, kubo_frame_check(tracker->opt.kubo, &frames->copy.frame,
+							on_frame_checked, tracker, &frames->call));
 	else
 		on_frame_checked(tracker, 0, NULL);
 }

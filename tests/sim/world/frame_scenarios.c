@@ -288,6 +288,23 @@ static void holes_in_a_version_that_a_reset_has_left_do_not_stop_collections(voi
 	}
 }
 
+static void a_damaged_frame_that_a_reset_has_left_is_made_again(void)
+{
+	const struct trip trip = store_a_trip();
+	struct cid frame;
+
+	lose(&trip.film_leaf);
+	reset_state(alice);
+	let_a_week_pass();
+	frame = find_frame();
+	need(cid_defined(&frame));
+	node_spoil(node_of(alice), &frame, BLOCK_WRONG);
+	collect_through_peer(alice);
+	wait_for(2 * MINUTE);
+	expect_collection_to_work(&trip);
+	expect_block(&trip.in_subfolder, true);
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -303,5 +320,6 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(in_raft_mode_too_a_power_failure_leaves_no_unknown_frame),
 	SCENARIO(a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever),
 	SCENARIO(holes_in_a_version_that_a_reset_has_left_do_not_stop_collections),
+	SCENARIO(a_damaged_frame_that_a_reset_has_left_is_made_again),
 	{ NULL },
 };
