@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <endian.h>
 
+#include "types/unixfs_names.h"
+
 /* A copy and a hole have the same form: the CID, this head, and a body. */
 struct head {
 	uint32_t body_len; /* big-endian */
@@ -118,6 +120,21 @@ bool bulletin_next_hole(struct bulletin *rest, struct bulletin_hole *ret)
 	return true;
 }
 
+/* Reports advise to remove the path, so it must not lead out of its folder. */
+static bool has_valid_path(const struct bulletin_hole *hole)
+{
+	size_t start = 0;
+
+	for (size_t i = 0; hole->path_len > 0 && i <= hole->path_len; i++) {
+		if (i < hole->path_len && hole->path[i] != '/')
+			continue;
+		if (!unixfs_name_fits(hole->path + start, i - start))
+			return false;
+		start = i + 1;
+	}
+	return true;
+}
+
 bool bulletin_is_valid(struct bulletin bulletin)
 {
 	bool is_valid = bulletin.len <= BULLETIN_MAX;
@@ -127,7 +144,7 @@ bool bulletin_is_valid(struct bulletin bulletin)
 	while (is_valid && bulletin.len > 0) {
 		is_valid = bulletin_next_copy(&bulletin, &copy);
 		while (is_valid && copy.holes.len > 0)
-			is_valid = bulletin_next_hole(&copy.holes, &hole);
+			is_valid = bulletin_next_hole(&copy.holes, &hole) && has_valid_path(&hole);
 	}
 	return is_valid;
 }

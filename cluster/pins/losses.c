@@ -131,7 +131,8 @@ static int report_files(struct report *report, const struct folder *folder, enum
 		problems_add_fact(problems, fact_number("machines", folder->n_machines));
 	/* No removal is advised if the path may show another version, or if a reachable machine has
 	 * the file. */
-	if (folder->is_alone && folder->is_settled)
+	if (folder->is_alone && folder->is_settled &&
+	    strlen(path_of(folder->name, &files.named[0]).s) < sizeof(struct path) - 1)
 		problems_add_fact(problems,
 				  fact_text("path", path_of(folder->name, &files.named[0]).s));
 	return 0;

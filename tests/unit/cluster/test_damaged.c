@@ -3,6 +3,7 @@
 
 #include "cluster/pins/damaged.h"
 #include "cluster/tracker/partial.h"
+#include "types/bulletin.h"
 
 #define PIN "bafkqaaa"
 
@@ -41,4 +42,30 @@ TEST(an_error_text_that_names_no_damaged_block_gives_no_line)
 	check_line("the block bafkb is wrong or lost", "");
 	check_line(STATUS_DAMAGED "blocks are wrong or lost, and are being fetched again", "");
 	check_line(STATUS_DAMAGED "the block is wrong or lost", "");
+}
+
+static bool accepts_path(const char *path)
+{
+	struct bulletin_hole hole = { .path = path, .path_len = (uint16_t)strlen(path) };
+	struct buf holes = BUF_INIT(0), all = BUF_INIT(0);
+	struct bulletin_copy copy = { .n_awaited = 0 };
+	bool is_valid;
+
+	cid_of_block(CODEC_RAW, "", 0, &hole.cid);
+	cid_copy(&copy.cid, &hole.cid);
+	assert_int_equal(0, bulletin_add_hole(&holes, &hole));
+	copy.holes = (struct bulletin){ .data = holes.data, .len = holes.len };
+	assert_int_equal(0, bulletin_add_copy(&all, &copy));
+	is_valid = bulletin_is_valid((struct bulletin){ .data = all.data, .len = all.len });
+	buf_deinit(&holes);
+	buf_deinit(&all);
+	return is_valid;
+}
+
+TEST(another_peer_cannot_name_a_missing_file_outside_its_folder)
+{
+	assert_true(accepts_path("") && accepts_path("old/..3.jpg"));
+	assert_false(accepts_path("../../Documents"));
+	assert_false(accepts_path("old/.."));
+	assert_false(accepts_path("/"));
 }
