@@ -20,6 +20,7 @@
 #include "content/upload.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
+#include "store/bulk.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -349,7 +350,7 @@ static uint64_t pinset_generation(void *arg)
 
 	if (store_read(((struct publisher *)arg)->content->store, &txn) < 0)
 		return 0;
-	generation = store_info(txn)->generation;
+	generation = store_reset_generation(txn);
 	store_read_end(txn);
 	return generation + 1;
 }

@@ -1,11 +1,14 @@
 /* Deletes the pinset by switching to an empty generation. */
 
+#include <string.h>
+
 #include "store/bulk.h"
 #include "store/internal.h"
 #include "store/notes.h"
 #include "store/records.h"
 #include "store/status.h"
 
+#define META_RESET "reset_generation"
 #define MARKED_UNPINS_MAX 4096 /* A reset has to stay quick, and to work on a nearly full disk. */
 
 /* A version that no other peer has gets a record, by which it is reported and can be brought back.
@@ -71,6 +74,9 @@ static int make_current(struct store *store, const struct generation *fresh)
 	r = bulk_progress_clear(txn); /* cancels an unfinished import, too */
 	if (r < 0)
 		goto out_abort;
+	r = meta_put(txn, META_RESET, &fresh->number, sizeof(fresh->number));
+	if (r < 0)
+		goto out_abort;
 	r = applied_clear(txn);
 	if (r < 0)
 		goto out_abort;
@@ -104,4 +110,14 @@ int store_clean(struct store *store)
 	if (r < 0)
 		generation_drop_later(store, fresh);
 	return r;
+}
+
+uint64_t store_reset_generation(const struct store_txn *txn)
+{
+	uint64_t generation = 0;
+	MDB_val val;
+
+	if (meta_get(txn, META_RESET, &val) == 0 && val.mv_size == sizeof(generation))
+		memcpy(&generation, val.mv_data, sizeof(generation));
+	return generation;
 }

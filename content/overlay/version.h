@@ -168,7 +168,7 @@ struct version_io {
 	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
 
-	/* Returns a number that changes when the whole pinset is replaced, or 0 if it is unknown.
+	/* Returns a number that changes with each reset of the pinset, or 0 if it is unknown.
 	 */
 	uint64_t (*pinset_generation)(void *arg);
 
