@@ -624,8 +624,6 @@ static void check_survival(struct write *write)
 {
 	enum counter excuse;
 
-	if (write->is_patch && write->replaced != NO_WRITE)
-		write->endangered |= write_of(write->replaced)->endangered;
 	if (!write->is_acknowledged && !write->importer)
 		return;
 	if (is_accounted_for(write)) {
@@ -731,6 +729,9 @@ static void find_writes(const struct buf *tree)
 		if (entry->access == ENTRY_BEHIND_ROT)
 			write->endangered |= BY_DAMAGE;
 	}
+	each_item (struct write, write, &writes)
+		if (write->is_patch && write->replaced != NO_WRITE)
+			write->endangered |= write_of(write->replaced)->endangered;
 }
 
 int judge_find_hidden(const struct buf *tree)
@@ -738,8 +739,7 @@ int judge_find_hidden(const struct buf *tree)
 	find_writes(tree);
 	each_item (const struct write, write, &writes)
 		if (write->is_present && write->is_acknowledged && !write->endangered &&
-		    !write->is_patch && !write->is_displaced && !write->folder_removed &&
-		    !is_accounted_for(write))
+		    !write->is_displaced && !write->folder_removed && !is_accounted_for(write))
 			return number_of(write);
 	return NO_WRITE;
 }
