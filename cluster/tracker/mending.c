@@ -97,8 +97,8 @@ static bool consider(struct tracker *tracker, const struct store_txn *txn, const
 	const bool is_partial = partial_read(txn, cid, &copy);
 
 	checks_get(txn, cid, &record);
-	if (record.is_gone || (is_partial ? holes_are_current(txn, &copy) && !mending->retries
-					  : record.damaged_ns == 0))
+	if (is_partial ? (record.is_gone || holes_are_current(txn, &copy)) && !mending->retries
+		       : record.is_gone || record.damaged_ns == 0)
 		return true;
 	if (keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET)
 		return true;

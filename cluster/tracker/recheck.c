@@ -118,7 +118,9 @@ static int write_damage(struct store_txn *txn, struct outcome *outcome)
 	findings.is_surveyed = copy_check_is_survey(check) &&
 			       record.damaged_ns == recheck->record.damaged_ns &&
 			       !verified_is_stale(txn, &check->base);
-	outcome->spreads = check->is_scrub;
+	/* A root that is still gone says nothing new about the other versions. */
+	outcome->spreads = check->is_scrub && !(recheck->record.is_gone &&
+						partial_lacks_root(&outcome->cid, &check->result));
 	if (outcome->spreads)
 		r = verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
 					   &outcome->changed);

@@ -300,7 +300,27 @@ static void an_offline_laptop_without_copies_does_not_go_back_to_its_own_version
 	settle();
 }
 
+static void a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns(void)
+{
+	share_a_folder(2);
+	for (int i = 0; i < 3; i++) {
+		save(alice, "trip/plan.txt");
+		settle();
+	}
+	sleep_for(3 * HOUR);
+	destroy_cache(bob);
+	wait_for(MINUTE);
+	unplug(alice);
+	scrub(bob);
+	wait_for(5 * MINUTE);
+	expect_report(bob, "earlier version", true);
+	plug_in(alice);
+	wait_for(5 * MINUTE);
+	expect_report(bob, "earlier version", false);
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns),
 	SCENARIO(an_offline_laptop_without_copies_does_not_go_back_to_its_own_version),
 	SCENARIO(a_folder_keeps_its_old_name_until_the_new_one_is_stored),
 	SCENARIO(a_reset_names_what_no_other_machine_has_yet),
