@@ -710,7 +710,10 @@ static void carry_over(struct write *write, const struct buf *tree)
 	write->folder_remover = NULL;
 	/* A user can remove one of its two names. */
 	write->may_return = count_in(tree, write) > 1 ? SIGHT_MOVED : COUNTER_NONE;
-	write->replaced = NO_WRITE;
+	/* A hole can delay the merge that removes the replaced write. */
+	if (write->replaced != NO_WRITE &&
+	    !(write->is_present && !write->is_readable && write_of(write->replaced)->is_readable))
+		write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));
 }
 
