@@ -85,7 +85,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
 		"{machines} {machines|machine|machines}, although copies with missing files do not "
 		"count{end}",
-		{ { ". ", "status/damaged has all paths", .when = "more" },
+		{ { ". ", "status/damaged has all paths" },
 		  { ". ",
 		    "Start or connect {peers}. If a machine is gone for good, write its name to "
 		    "peers/remove",
