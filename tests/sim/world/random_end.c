@@ -104,6 +104,7 @@ static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
 	static struct buf problems;
+	const size_t n_versions = losses_count_versions();
 	struct cid garbage;
 
 	cid_of_block(CODEC_RAW, text, sizeof(text), &garbage);
@@ -111,7 +112,8 @@ static void expect_garbage_to_go(struct machine *machine)
 	wait_for(MILLISECOND);
 	collect_through_peer(machine);
 	if (node_block(node_of(machine), &garbage) &&
-	    (look_at_leftovers(machine) || is_healing(machine))) {
+	    (look_at_leftovers(machine) || is_healing(machine) ||
+	     losses_has_hole_since(n_versions))) {
 		wait_for(5 * MINUTE);
 		collect_through_peer(machine);
 	}
