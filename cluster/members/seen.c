@@ -22,7 +22,8 @@
 #define SYNCED_FILE "seen.synced"
 
 /* peer_entry.number is the running time in seconds since which the member has been silent, or 0 if
- * it was up at the last save. So a crash can only make a silence seem shorter. */
+ * it was up at the last save. So a crash can only make a silence seem shorter, except that it
+ * can forget the expired pings of the last SAVE_MS. */
 struct seen {
 	struct buf list;   /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version;  /* monitor_version at the last tick */
@@ -87,6 +88,11 @@ void seen_free(struct cluster *cluster)
 	free(cluster->seen);
 }
 
+static int64_t running_s(const struct cluster *cluster)
+{
+	return running_time_ms(cluster->opt.store) / 1000 + 1;
+}
+
 struct noting {
 	struct cluster *cluster;
 	struct buf news;  /* struct peer_entry */
@@ -103,7 +109,10 @@ static bool note_ping(void *arg, const struct metric *ping)
 	    peerid_equal(&ping->peer, &update->cluster->opt.self) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
-	heard.number = known ? known->number : 0;
+	/* A member whose clock is behind never comes up, because its pings arrive expired. They
+	 * still restart its silence. */
+	if (known && known->number != 0)
+		heard.number = running_s(update->cluster);
 	update->has_arrival |= !known || llabs(heard.time_s - known->time_s) >= 2 * NOTE_S;
 	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
@@ -176,11 +185,6 @@ void seen_tick(struct cluster *cluster)
 	    clock_mono_ms() - cluster->seen->saved_ms >= SAVE_MS)
 		seen_save(cluster);
 	buf_deinit(&update.news);
-}
-
-static int64_t running_s(const struct cluster *cluster)
-{
-	return running_time_ms(cluster->opt.store) / 1000 + 1;
 }
 
 /* A time in the future comes from a crash, or from another store. */

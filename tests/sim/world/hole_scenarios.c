@@ -167,6 +167,24 @@ static void a_hole_waits_for_a_silent_member_for_a_week_of_running_time(void)
 	expect_verdict(0, alice, leaf, LOST);
 }
 
+static void a_hole_waits_for_a_member_whose_clock_has_been_behind_for_a_week(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	set_clock_error(bob, -HOUR);
+	wait_for(5 * MINUTE);
+	sleep_for(4 * DAY);
+	sleep_for(4 * DAY);
+	unplug(bob);
+	block = spoil(alice, "trip/plan.txt", BLOCK_MISSING);
+	scrub(alice);
+	wait_for(15 * MINUTE);
+	expect_verdict(0, alice, block, ACCEPTED);
+	sleep_for(7 * DAY);
+	expect_verdict(0, alice, block, LOST);
+}
+
 static void removing_a_member_ends_the_wait_and_its_return_heals_the_hole(void)
 {
 	const struct cid leaf = lose_bob_during_an_upload(3);
@@ -485,6 +503,7 @@ const struct scenario hole_scenarios[] = {
 	SCENARIO(a_lost_block_costs_only_its_file),
 	SCENARIO(a_hole_of_a_lone_peer_is_lost_at_once_and_delays_no_sync),
 	SCENARIO(a_hole_waits_for_a_silent_member_for_a_week_of_running_time),
+	SCENARIO(a_hole_waits_for_a_member_whose_clock_has_been_behind_for_a_week),
 	SCENARIO(removing_a_member_ends_the_wait_and_its_return_heals_the_hole),
 	SCENARIO(the_members_need_not_deny_a_block_at_the_same_time),
 	SCENARIO(a_member_without_its_kubo_denies_nothing),
