@@ -693,7 +693,7 @@ static void carry_over(struct write *write, const struct buf *tree)
 
 	if (!was_present || write->is_removed || write->is_displaced || write->may_return)
 		write->present_since = time_passed();
-	if (write->is_present && time_passed() >= write->present_since + PROMISE_AFTER)
+	if (write->is_readable && time_passed() >= write->present_since + PROMISE_AFTER)
 		write->promised_until = time_passed() + PROMISE_LASTS;
 	write->is_gone = !write->is_present;
 	write->is_awaited &= write->is_gone;
