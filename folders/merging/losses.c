@@ -30,7 +30,7 @@ struct version {
 	struct version_vector vector; /* that of an origin, if the version has no stamps */
 	enum history_state state;
 	int64_t stored;
-	bool is_removed, lacks_root, has_copy;
+	bool is_removed, is_suffixed, lacks_root, has_copy;
 };
 
 /* A head with lost holes, and the other versions of its folder. */
@@ -62,12 +62,20 @@ static bool succeeds(const struct version *later, const struct version *earlier)
 				   : later->stored > earlier->stored;
 }
 
+/* Returns whether @version would be merged with @head for its name, if the root were not lost. */
+static bool is_blocked_namesake(const struct version *version, const struct version *head)
+{
+	return head->lacks_root && version->state == HISTORY_PRESENT && !version->is_suffixed &&
+	       strcmp(version->vector.name, head->vector.name) == 0;
+}
+
 /* Takes @version, and adds it if it is another version of the folder. */
 static int add_version(struct family *family, struct version *version)
 {
 	const struct cid *cid = &version->vector.cid;
 	const bool belongs =
-	    !cid_equal(cid, &family->head.vector.cid) && is_same_folder(version, &family->head);
+	    !cid_equal(cid, &family->head.vector.cid) &&
+	    (is_same_folder(version, &family->head) || is_blocked_namesake(version, &family->head));
 	struct partial_copy copy;
 
 	if (!belongs || array_room(family->others, family->n) < 0) {
@@ -92,6 +100,7 @@ static int add_history(struct family *family, const char *folder)
 		struct version version = { .state = entry->state,
 					   .stored = entry->stored,
 					   .is_removed = entry->removed,
+					   .is_suffixed = entry->suffixed,
 					   .has_copy = entry->copy != HISTORY_NO_COPY };
 
 		r = last_versions_read_vector(family->txn, folder, &resolved.history, entry,

@@ -480,6 +480,29 @@ static void a_laptop_does_not_give_the_name_to_its_own_head_if_the_root_is_lost(
 	expect_within(MINUTE, bob, "trip/plan.txt", plan);
 }
 
+static void a_new_folder_with_a_lost_root_leaves_the_name_to_its_namesake(void)
+{
+	int list, bill;
+
+	share_a_folder(3);
+	unplug(bob);
+	list = save(alice, "shop/list.txt");
+	wait_for(MINUTE);
+	bill = save(bob, "shop/bill.txt");
+	wait_for(STORE_TIME);
+	stop_kubo(bob);
+	plug_in(bob);
+	wait_for(2 * MINUTE);
+	destroy_machine(bob);
+	remove_peer(alice, bob);
+	settle();
+	expect_file("shop/list.txt", list);
+	revive_machine(bob);
+	wait_for(5 * MINUTE);
+	expect_within(MINUTE, carol, "shop/bill.txt", bill);
+	expect_within(MINUTE, carol, "shop/list.txt", list);
+}
+
 static void survivors_that_have_never_met_connect_to_each_other(void)
 {
 	share_a_folder(2);
@@ -493,6 +516,7 @@ static void survivors_that_have_never_met_connect_to_each_other(void)
 }
 
 const struct scenario hole_scenarios[] = {
+	SCENARIO(a_new_folder_with_a_lost_root_leaves_the_name_to_its_namesake),
 	SCENARIO(survivors_that_have_never_met_connect_to_each_other),
 	SCENARIO(a_laptop_names_a_missing_file_until_it_heals_even_if_it_is_off_then),
 	SCENARIO(a_laptop_remembers_a_missing_file_without_the_holder_until_it_is_removed),
