@@ -349,15 +349,22 @@ static bool has_case(const struct rescue *rescue, const struct cid *cid)
 	return false;
 }
 
-/* Most pins that Kubo lacks are those of other peers, which the status alone rules out. If such a
- * CID is kept for another reason, it is in another list too. */
-static bool is_only_elsewhere(const struct rescue *rescue, const struct store_txn *txn)
+/* Most pins that Kubo lacks are those of other peers, or wait for their content, which is cheap to
+ * tell. If such a CID is kept for another reason, it is in another list too. */
+static bool was_never_here(const struct rescue *rescue, const struct store_txn *txn,
+			   const struct cid *cid)
 {
+	struct check_record record;
 	struct status_row status;
 
-	return rescue->list == KEEP_LIST_PINS &&
-	       status_get(txn, rescue->place.serial, &status) == 0 &&
-	       status.status == STATUS_REMOTE && !status_was_pinned(&status);
+	if (rescue->list != KEEP_LIST_PINS || status_get(txn, rescue->place.serial, &status) < 0 ||
+	    status_was_pinned(&status))
+		return false;
+	if (status.status != STATUS_PIN_QUEUED && status.status != STATUS_PIN_ERROR)
+		return status.status == STATUS_REMOTE;
+	return rescue->occasion == RESCUE_IN_ROUND &&
+	       (checks_get(txn, cid, &record) == -ENOENT ||
+		(!record.has_lost_pin && rescue->tracker->partials.n_copies == 0));
 }
 
 /* For the pinset, a pin of the other kind is no loss: the pin is changing its mode, or a round
@@ -377,7 +384,7 @@ static int consider(struct rescue *rescue, const struct store_txn *txn, const st
 	struct partial_copy copy;
 	struct rescue_case facts;
 
-	if (!cid_defined(cid) || is_listed(rescue, cid) || is_only_elsewhere(rescue, txn) ||
+	if (!cid_defined(cid) || is_listed(rescue, cid) || was_never_here(rescue, txn, cid) ||
 	    has_case(rescue, cid))
 		return 0;
 	facts = (struct rescue_case){ .former = FORMER_PIN_NONE };
