@@ -96,7 +96,8 @@ is_healed() {
 	grep -F 'damaged: moved/letter' "$M2/status/$version.json"
 	grep -F 'status/damaged' "$M2/health/problems"
 	run ! has_copies 2 2/2 "$version"
-	kubo_pins 2 "$version"
+	wait_for 30 ipfs_on 2 repo gc # It works once the copies have their frames.
+	[ "$(ipfs_on 2 --offline cat "$version/note")" = second ]
 
 	stage "it heals without a person"
 	host_kubo 1
