@@ -27,7 +27,8 @@ struct report {
 	struct problems *problems;
 	struct cid_set present_holes;
 	uint64_t n_present, n_earlier;
-	struct path earlier_path; /* of the first hole that only earlier versions have */
+	/* This is the path of the first hole that only earlier versions have. */
+	struct path earlier_path;
 	bool has_versions, has_other_pins;
 };
 

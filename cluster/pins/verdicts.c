@@ -31,7 +31,7 @@
 #define PAUSE_MIN_MS 2000
 #define PAUSE_MAX_MS (60 * 60 * 1000)
 
-/* These limit the load. Whatever happens, a hearing is followed by a rest, which grows with the
+/* These constants limit the load. Each hearing is followed by a pause, which grows with the
  * blocks that it has asked about, and with the holes that it has read. */
 #define REST_MIN_MS 500
 #define REST_PER_BLOCK_MS 2

@@ -325,7 +325,7 @@ static int plan_folder(struct carry *carry, const struct visit *visit, const str
 	step->theirs = (struct stamped_entry){ .inherits = false };
 	if (!has_stayed)
 		return 0;
-	/* Of a folder that others have removed, only the changes stay. */
+	/* If other peers have removed the folder, only the changes stay. */
 	if (is_unit || !carry->order->covers_base)
 		r = is_readable_folder(
 		    carry, &(struct link){ inode->base.cid.bytes, inode->base.cid.len });
