@@ -44,7 +44,8 @@ static void report_isolation(struct cluster *cluster, const struct cluster_netwo
 	entries = (const void *)unreached.data;
 	n = unreached.len / sizeof(*entries);
 	problems_add(problems, PROBLEM_NOT_CONNECTED, fact_number("peer_count", net->trusted_known),
-		     fact_flag("more", n > CLUSTER_NAMED_MAX));
+		     fact_flag("more", n > CLUSTER_NAMED_MAX),
+		     fact_flag("raft", cluster_has_peerset(cluster)));
 	for (size_t i = 0; i < n && i < CLUSTER_NAMED_MAX; i++) {
 		struct fact item = fact_peer("unreached", &entries[i].peer);
 

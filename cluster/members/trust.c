@@ -126,6 +126,7 @@ static void check_alive(void *arg, const struct member *member)
 static void report_removed(const struct cluster *cluster, const struct peer_entry *entry,
 			   struct problems *problems)
 {
+	struct cluster_network net;
 	bool alive = false;
 
 	cluster_find_member(cluster, &entry->peer, check_alive, &alive);
@@ -135,7 +136,8 @@ static void report_removed(const struct cluster *cluster, const struct peer_entr
 	    !marks_has(cluster->monitor, MARK_DECOMMISSIONED,
 		       &entry->peer)) /* it was added again */
 		return;
-	problems_add(problems, PROBLEM_REMOVED_PEER_TRUSTED, fact_peer("peer", &entry->peer));
+	problems_add(problems, PROBLEM_REMOVED_PEER_TRUSTED, fact_peer("peer", &entry->peer),
+		     fact_flag("alone", cluster_network(cluster, &net) && net.trusted_known == 0));
 }
 
 void trust_problems(struct cluster *cluster, struct problems *problems)

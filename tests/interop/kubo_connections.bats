@@ -165,7 +165,7 @@ reads() {
 	ours_start 7
 
 	stage "the port of the cluster"
-	wait_for 10 problem 7 "no firewall blocks $(peer_id 6) at 10.77.0.6:9096$"
+	wait_for 10 problem 7 "no firewall blocks $(peer_id 6) at 10.77.0.6:9096;"
 	listed 7 - '$2 == "down" && $5 == "10.77.0.6:9096" && $6 == "host7"'
 
 	stage "the port of Kubo"

@@ -12,6 +12,10 @@
 	"restart that Kubo"
 #define COPY_KEY                                                                                   \
 	": ", "copy {cluster_key:word} to {kubo_key:word}, " RESTART_WITH_KEY, .unless = "own_kubo"
+/* Two members cannot find each other if the only peer that knew both is gone. */
+#define ADD_ADDRESS                                                                                \
+	"if a running machine of the cluster is not in peers/list, write an address from its "     \
+	"peers/self to peers/add here"
 
 /* clang-format off */
 const struct problem_type problem_types_of_network[PROBLEM_NR] = {
@@ -37,7 +41,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ",
 		    "if others control that machine, set a new cluster.secret, or "
 		    "consensus.crdt.trusted_peers without it, on all peers (\"Shut out a "
-		    "machine\" in docs/machines.md)" } },
+		    "machine\" in docs/machines.md)" },
+		  { ". ", "This peer now knows no other one: " ADD_ADDRESS, .when = "alone" } },
 	},
 	[PROBLEM_NOT_LISTENING] = {
 		"not_listening", SEVERITY_ERROR,
@@ -57,7 +62,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { "; ",
 		    "check that those peers run and can be reached at a /tcp address{if "
 		    "unreached}, and that no firewall blocks {unreached}{end}{if more} and the "
-		    "others in peers/list{end}" } },
+		    "others in peers/list{end}" },
+		  { "; ", ADD_ADDRESS, .unless = "raft" } },
 	},
 	[PROBLEM_IDENTITY_CLONED] = {
 		"identity_cloned", SEVERITY_ERROR,

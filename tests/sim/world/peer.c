@@ -31,6 +31,7 @@
 
 struct peer {
 	struct machine *machine;
+	char address[64 + PEERID_TEXT_MAX];
 	char id[PEERID_TEXT_MAX];
 	bool is_on_demand;
 	unsigned n_starts;
@@ -74,6 +75,11 @@ bool peers_keep_records(void)
 bool peer_is_on_demand(const struct machine *machine)
 {
 	return peers[machine->index].is_on_demand;
+}
+
+const char *peer_address_of(const struct machine *machine)
+{
+	return peers[machine->index].address;
 }
 
 const char *peer_id_of(const struct machine *machine)
@@ -187,6 +193,8 @@ void peer_create(struct machine *machine, bool is_on_demand)
 		wrong("pinfs --init fails for %s: %s", machine->name, e.msg);
 	*peer = (struct peer){ .machine = machine, .is_on_demand = is_on_demand };
 	memcpy(peer->id, result.id, sizeof(peer->id));
+	snprintf(peer->address, sizeof(peer->address), "/ip4/10.0.0.%u/tcp/%d/p2p/%s",
+		 machine->index + 1, PORT, result.id);
 	edit_configuration(peer, path_in(folder.s, CONFIG_FILE).s);
 }
 
@@ -209,15 +217,11 @@ static void *run_daemon(void *arg)
 				   .foreground = true,
 				   .no_mount = true,
 				   .commit = "simulated" };
-	char address[64 + PEERID_TEXT_MAX];
 	struct err e = { 0 };
 	int code;
 
-	if (peer->bootstrap) {
-		snprintf(address, sizeof(address), "/ip4/10.0.0.%u/tcp/%d/p2p/%s",
-			 peer->bootstrap->index + 1, PORT, peers[peer->bootstrap->index].id);
-		options.bootstrap[options.n_bootstrap++] = address;
-	}
+	if (peer->bootstrap)
+		options.bootstrap[options.n_bootstrap++] = peers[peer->bootstrap->index].address;
 	code = daemon_run(&options, on_ready, peer, &e);
 	peer->daemon = NULL;
 	if ((code != EXIT_OK || !peer->is_stopping) && !peer->machine->is_disk_full)

@@ -26,6 +26,9 @@ void peer_create(struct machine *machine, bool is_on_demand);
 
 bool peer_is_on_demand(const struct machine *machine);
 
+/* Returns the address in peers/self. */
+const char *peer_address_of(const struct machine *machine);
+
 /* Returns the peer ID as a text. */
 const char *peer_id_of(const struct machine *machine);
 

@@ -191,6 +191,32 @@ static void a_laptop_reports_that_its_only_holder_does_not_receive_its_change(vo
 	settle();
 }
 
+static void lose_the_only_common_peer(void)
+{
+	share_a_folder(2);
+	back_up(bob);
+	clone_backup(carol, bob);
+	unplug(carol);
+	start(carol);
+	save(carol, "trip/hotel.txt");
+	save(bob, "trip/train.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(alice);
+}
+
+static void survivors_that_have_never_met_are_told_to_add_an_address(void)
+{
+	lose_the_only_common_peer();
+	settle();
+}
+
+static void they_are_also_told_so_after_removing_the_lost_machine(void)
+{
+	lose_the_only_common_peer();
+	need(remove_peer(bob, alice) && remove_peer(carol, alice));
+	settle();
+}
+
 const struct scenario report_scenarios[] = {
 	SCENARIO(a_laptop_reports_that_its_only_holder_does_not_receive_its_change),
 	SCENARIO(a_change_is_not_stored_until_a_kubo_confirms_its_copy),
@@ -203,5 +229,7 @@ const struct scenario report_scenarios[] = {
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_pin),
 	SCENARIO(the_report_names_a_missing_file_and_the_machine_that_may_have_it),
 	SCENARIO(an_interrupted_upload_is_not_reported_as_a_loss),
+	SCENARIO(survivors_that_have_never_met_are_told_to_add_an_address),
+	SCENARIO(they_are_also_told_so_after_removing_the_lost_machine),
 	{ NULL },
 };

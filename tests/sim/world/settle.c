@@ -5,7 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/members/others.h"
 #include "cluster/safety/complete.h"
+#include "daemon/daemon_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/dumps.h"
@@ -199,6 +201,44 @@ static void begin_anew_if_all_wait(void)
 	unlink(path_in(disk_folder(chosen->name).s, CLUSTER_STORE_ID).s);
 }
 
+static int has_unreached(struct daemon *daemon, void *other)
+{
+	struct buf unreached = BUF_INIT(0);
+	bool is_found = false;
+
+	need(cluster_list_unreached(daemon->cluster, &unreached) == 0);
+	each_item (const struct cluster_unreached, entry, &unreached)
+		is_found |= strcmp(peerid_text(&entry->peer).s, peer_id_of(other)) == 0;
+	buf_deinit(&unreached);
+	return is_found;
+}
+
+/* If either of two machines has the other's address, they must connect without a user. */
+static void add_address_if_asked(struct machine *machine)
+{
+	static struct buf problems;
+	struct machine *stranger = NULL;
+
+	if (!is_member(machine) || !losses_are_possible())
+		return;
+	files_check_health(machine, &problems);
+	if (!strstr((const char *)problems.data, "to peers/add here"))
+		return;
+	each_machine (other) {
+		if (other == machine || !is_member(other))
+			continue;
+		if (peer_call(machine, has_unreached, other) ||
+		    peer_call(other, has_unreached, machine))
+			return;
+		stranger = other;
+	}
+	if (!stranger)
+		return;
+	tell("%s writes the address of %s to peers/add", machine->name, stranger->name);
+	if (files_request(machine, cluster_request_peer_add(peer_address_of(stranger))) < 0)
+		tell("  that fails: %s", files_error());
+}
+
 static void tell_tree(const struct buf *tree)
 {
 	each_item (const struct shown, entry, tree) {
@@ -301,8 +341,10 @@ void settle(void)
 			set_clocks_right();
 		if (time_running() > verified + VERIFY_PATIENCE) {
 			verified = time_running();
-			each_machine (machine)
+			each_machine (machine) {
 				verify_if_asked(machine);
+				add_address_if_asked(machine);
+			}
 			begin_anew_if_all_wait();
 			repin_if_asked();
 		}
