@@ -7,7 +7,8 @@
 #include "store/records.h"
 #include "util/order.h"
 
-/* The source of a move is stored within this time after its destination. */
+/* The source and the destination of a move are stored within this time of each other. The source
+ * comes first if an attempt to store the destination fails. */
 #define MOVE_S 600
 /* Each version of a name gets a second of its own, so its time can be somewhat ahead. */
 #define AHEAD_S 5
@@ -363,6 +364,11 @@ struct trial {
 	struct history_entry present;
 	struct version_vector present_vector;
 	bool is_covered; /* The present version covers the last one. */
+
+	/* When the earliest known version was stored that makes the last one unneeded, or
+	 * INT64_MAX. */
+	int64_t succeeded;
+	bool needs_earliest; /* Otherwise the search ends at any such version. */
 };
 
 /* Returns 1 if the copy of @entry is checked, and has no hole that the last version lacks.
@@ -411,9 +417,8 @@ static bool follows(const struct trial *trial, const struct history_entry *entry
 	       version_vector_supersedes(vector, &trial->vector);
 }
 
-/* Returns 1 if a version in @history makes the last one unneeded, and otherwise 0 or -errno. */
-static int has_successor(const struct trial *trial, const char *folder,
-			 const struct history *history)
+/* Sets trial.succeeded from the versions in @history. Returns 0 or -errno. */
+static int find_successor(struct trial *trial, const char *folder, const struct history *history)
 {
 	struct version_vector vector = { 0 };
 	int r = 0;
@@ -421,12 +426,15 @@ static int has_successor(const struct trial *trial, const char *folder,
 	for (size_t i = 0; r == 0 && i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		r = entry == trial->last ? 0 : is_as_good(trial, history, entry);
+		if (trial->succeeded != INT64_MAX && !trial->needs_earliest)
+			break;
+		if (entry != trial->last && entry->stored < trial->succeeded)
+			r = is_as_good(trial, history, entry);
 		if (r != 1)
 			continue;
 		r = last_versions_read_vector(trial->txn, folder, history, entry, &vector);
-		if (r == 0)
-			r = follows(trial, entry, &vector);
+		if (r == 0 && follows(trial, entry, &vector))
+			trial->succeeded = entry->stored;
 	}
 	version_vector_deinit(&vector);
 	return r;
@@ -460,8 +468,8 @@ static int find_present(struct trial *trial, const char *folder, const struct hi
 	return r;
 }
 
-/* Looks for a present version with another name that covers the last one. Returns 1 if that name
- * has a successor of the last version, and otherwise 0 or -errno. */
+/* Looks for a present version with another name that covers the last one, and for a successor with
+ * that name. Returns 0 or -errno. */
 static int follow_rename(struct trial *trial, const struct last_context *context)
 {
 	struct buf serials = BUF_INIT(0), names = BUF_INIT(0);
@@ -479,7 +487,7 @@ static int follow_rename(struct trial *trial, const struct last_context *context
 		if (r == 0)
 			r = find_present(trial, name, &history);
 		if (r == 0 && trial->is_covered)
-			r = has_successor(trial, name, &history);
+			r = find_successor(trial, name, &history);
 	}
 	history_deinit(&history);
 	buf_deinit(&names);
@@ -514,14 +522,18 @@ static int is_moving(const struct trial *trial, int64_t awaited_move)
 	return r < 0 ? r : !r;
 }
 
-/* Returns whether the change that has replaced the last version may have moved files out of it. */
-static bool may_be_source(const struct trial *trial, const struct awaited_moves *moves)
+/* Returns whether files may have been moved out of the last version. This peer may have missed
+ * versions, so each change from its replacement until the Unix time @until counts. */
+static bool may_be_source(const struct trial *trial, const struct awaited_moves *moves,
+			  int64_t until)
 {
 	const int64_t replaced = moves->n > 0 ? notes_replaced(trial->txn, trial->note) : 0;
 
+	if (until < replaced)
+		until = replaced;
 	for (size_t i = 0; i < moves->n; i++)
 		if (trial->note->stored - AHEAD_S <= moves->times[i] &&
-		    moves->times[i] <= replaced && replaced - MOVE_S <= moves->times[i])
+		    replaced - MOVE_S <= moves->times[i] && moves->times[i] - MOVE_S <= until)
 			return true;
 	return false;
 }
@@ -529,24 +541,29 @@ static bool may_be_source(const struct trial *trial, const struct awaited_moves 
 /* Returns an enum last_fate, or -errno. */
 static int decide(struct trial *trial, const struct last_context *context, struct cid *ret_present)
 {
+	const struct awaited_moves *moves = &context->moves;
 	int r = find_present(trial, trial->note->folder, trial->history);
 	bool is_gone;
 
 	if (r == 0 && !trial->is_covered)
 		r = follow_rename(trial, context);
-	if (r != 0)
-		return r < 0 ? r : LAST_UNPIN;
+	if (r < 0)
+		return r;
 	is_gone = !trial->is_covered &&
 		  (version_vector_is_empty(&trial->present_vector) || trial->present.suffixed);
 	if (is_gone || are_unrelated(&trial->present_vector, &trial->vector))
-		r = is_moving(trial, context->moves.latest);
+		r = is_moving(trial, moves->latest);
 	if (r != 0)
 		return r < 0 ? r : LAST_KEEP;
-	r = is_gone ? 1 : has_successor(trial, trial->note->folder, trial->history);
-	if (r == 1 && may_be_source(trial, &context->moves))
+	if (is_gone)
+		return may_be_source(trial, moves, 0) ? LAST_KEEP : LAST_UNPIN;
+	r = find_successor(trial, trial->note->folder, trial->history);
+	if (r < 0)
+		return r;
+	if (trial->succeeded != INT64_MAX)
+		return may_be_source(trial, moves, trial->succeeded) ? LAST_KEEP : LAST_UNPIN;
+	if (trial->present.remote && may_be_source(trial, moves, trial->present.stored))
 		return LAST_KEEP;
-	if (r != 0)
-		return r < 0 ? r : LAST_UNPIN;
 	cid_copy(ret_present, &trial->present_vector.cid);
 	return trial->present.remote ? LAST_HAND_OVER : LAST_KEEP;
 }
@@ -555,7 +572,11 @@ int last_versions_judge(const struct store_txn *txn, const struct note *note,
 			const struct history *history, const struct last_context *context,
 			struct last_verdict *ret)
 {
-	struct trial trial = { .txn = txn, .note = note, .history = history };
+	struct trial trial = { .txn = txn,
+			       .note = note,
+			       .history = history,
+			       .succeeded = INT64_MAX,
+			       .needs_earliest = context->moves.n > 0 };
 	struct cid present = { .len = 0 };
 	int r;
 

@@ -96,7 +96,8 @@ struct last_verdict {
  * Decides the fate of the last version @note. @history is that of its name. Its *present version*
  * is the newest one that covers it, or else the newest pin with its name, unless that is suffixed.
  * The first matching rule decides:
- * 1. A move is awaited, and its folder has gone since, or was changed right after it: LAST_KEEP.
+ * 1. A move is awaited, and its folder has gone since, or may have changed around that time,
+ *    before the next version of which this peer has a copy: LAST_KEEP.
  * 2. It has no present version: LAST_UNPIN.
  * 3. A later version has a checked copy without a new hole: LAST_UNPIN. If the present version
  *    covers the last one, the later one must do so too, so that each side of a merge stays.

@@ -1,6 +1,7 @@
 #include "tests/sim/world/earlier.h"
 
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/losses.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/steps.h"
 #include "util/path.h"
@@ -62,4 +63,21 @@ bool earlier_is_anywhere(int write)
 		if (is_member(machine) && earlier_is_in_history(machine, write))
 			return true;
 	return false;
+}
+
+bool earlier_is_reported(int write)
+{
+	struct buf kept = BUF_INIT(0), entries = BUF_INIT(0);
+	bool is_found = false;
+
+	each_machine (machine)
+		if (is_member(machine))
+			files_list_reported(machine, &kept);
+	each_item (const struct top, version, &kept)
+		losses_list_all(version, &entries);
+	each_item (const struct shown, entry, &entries)
+		is_found |= entry->write == write && entry->access == ENTRY_READABLE;
+	buf_deinit(&entries);
+	buf_deinit(&kept);
+	return is_found;
 }

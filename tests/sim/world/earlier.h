@@ -14,3 +14,7 @@ bool earlier_is_in_history(struct machine *reader, int write);
 
 /* Returns whether any member finds @write in that way. */
 bool earlier_is_anywhere(int write);
+
+/* Returns whether health/problems of any member names a kept version in which @write is readable.
+ */
+bool earlier_is_reported(int write);

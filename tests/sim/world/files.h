@@ -153,6 +153,9 @@ int files_check_health(struct machine *machine, struct buf *ret_problems);
 /* Returns whether health/problems has a problem of this @kind. */
 bool files_has_problem(struct machine *machine, enum problem_kind kind);
 
+/* Appends a struct top to @ret for each kept version that health/problems names. */
+void files_list_reported(struct machine *machine, struct buf *ret);
+
 /* Writes "@copies @name" to status/copies. */
 int files_choose_copies(struct machine *machine, const char *name, const char *copies);
 

@@ -298,6 +298,34 @@ bool files_has_problem(struct machine *machine, enum problem_kind kind)
 	return files_call(machine, has_problem, &kind) == 1;
 }
 
+static int list_reported(struct daemon *daemon, void *ret)
+{
+	struct problems problems = { .n = 0 };
+	bool is_ready;
+
+	need(fs_health(daemon->fs, &is_ready, &problems) == 0);
+	for (size_t i = 0; i < problems.n; i++) {
+		const struct problem *problem = &problems.all[i];
+
+		for (size_t k = 0; k < problem->n_facts; k++) {
+			const struct fact *fact = &problem->facts[k];
+			struct top top = { .name = "kept" };
+
+			if (problem->kind != PROBLEM_VERSION_KEPT || strcmp(fact->name, "cid") != 0)
+				continue;
+			need(cid_parse(fact->text, strlen(fact->text), &top.version, NULL) == 0);
+			item_add(ret, &top);
+		}
+	}
+	problems_deinit(&problems);
+	return 0;
+}
+
+void files_list_reported(struct machine *machine, struct buf *ret)
+{
+	files_call(machine, list_reported, ret);
+}
+
 static int set_copies(struct daemon *daemon, void *text)
 {
 	struct buf lines = BUF_INIT(0);

@@ -598,6 +598,14 @@ static bool is_reported_after_reset(const struct write *write)
 	return false;
 }
 
+/* A salvage goes by path, so it does not find a file that was moved into a lost folder. */
+static bool is_reported_after_move(const struct write *write)
+{
+	return write->is_present &&
+	       (write->was_moved || places_moved_with_folder(number_of(write))) &&
+	       earlier_is_reported(number_of(write));
+}
+
 /* Returns the exception by which the tree may lack @write. */
 static enum counter excuse_loss(struct write *write)
 {
@@ -617,6 +625,8 @@ static enum counter excuse_loss(struct write *write)
 		return LOST_BY_IMPORT;
 	if (is_reported_after_reset(write))
 		return LOST_BY_RESET;
+	if (is_reported_after_move(write))
+		return LOST_BY_MOVE;
 	return COUNTER_NONE;
 }
 
@@ -743,7 +753,7 @@ int judge_find_hidden(const struct buf *tree)
 	each_item (const struct write, write, &writes)
 		if (write->is_present && write->is_acknowledged && !write->endangered &&
 		    (!write->is_displaced || write->importer) && !write->folder_removed &&
-		    !is_accounted_for(write))
+		    !is_accounted_for(write) && !is_reported_after_move(write))
 			return number_of(write);
 	return NO_WRITE;
 }

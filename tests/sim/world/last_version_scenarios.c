@@ -6,6 +6,7 @@
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/places.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -137,6 +138,28 @@ static void files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_
 	let_a_week_pass();
 	expect_kept(alice, &before, true);
 	expect_report(alice, "keeps the version of files/trip", true);
+}
+
+static void a_holder_that_has_missed_versions_keeps_its_last_one_before_a_lost_move(void)
+{
+	struct cid before;
+
+	share_a_folder(3);
+	before = block_of(alice, "trip");
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(12 * MINUTE);
+	rename_folder(bob, "trip", "summer");
+	places_reuse_name("trip");
+	save(bob, "trip/train.txt");
+	wait_for(MINUTE);
+	send_all_but(bob, "trip", &before);
+	wait_for(MINUTE);
+	destroy_machine(bob);
+	remove_peer(alice, bob);
+	let_a_week_pass();
+	expect_kept(alice, &before, true);
+	settle();
 }
 
 static void an_old_dump_does_not_destroy_a_renamed_folder_without_stamps(void)
@@ -328,6 +351,7 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(an_old_dump_leaves_the_unchanged_files_readable),
 	SCENARIO(a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder),
 	SCENARIO(files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_version),
+	SCENARIO(a_holder_that_has_missed_versions_keeps_its_last_one_before_a_lost_move),
 	SCENARIO(an_old_dump_does_not_destroy_a_renamed_folder_without_stamps),
 	SCENARIO(a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited),
 	SCENARIO(versions_with_the_same_rotten_block_are_not_kept),

@@ -25,6 +25,7 @@ struct rename {
 	int64_t time;
 	size_t namings_before;
 	bool is_certain;
+	bool is_move; /* The old name was used again, so the new one can be another folder. */
 };
 
 /* The state of the period. Names are zero-terminated, one after the other. */
@@ -126,9 +127,12 @@ void places_confirm_rename(void)
 
 void places_reuse_name(const char *name)
 {
-	each_item (struct rename, rename, &renames)
-		if (strcmp(rename->from, name) == 0)
+	each_item (struct rename, rename, &renames) {
+		if (strcmp(rename->from, name) == 0) {
 			rename->is_certain = false;
+			rename->is_move = true;
+		}
+	}
 }
 
 void places_recall_renames(void)
@@ -256,6 +260,14 @@ bool places_had_in_folder(int write, const char *name)
 {
 	each_item (const struct naming, naming, &namings)
 		if (naming->write == write && is_same_folder(naming->place.top, name))
+			return true;
+	return false;
+}
+
+bool places_moved_with_folder(int write)
+{
+	each_item (const struct rename, rename, &renames)
+		if (rename->is_move && places_had_in_folder(write, rename->from))
 			return true;
 	return false;
 }

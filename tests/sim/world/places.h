@@ -76,6 +76,9 @@ bool places_changed_under_old_name(const struct machine *machine, const char *na
 /* Returns whether @write was in the folder @name during this period, under any of its names. */
 bool places_had_in_folder(int write, const char *name);
 
+/* Returns whether the folder of @write was renamed in this period, and its name was used again. */
+bool places_moved_with_folder(int write);
+
 /* Returns whether @write was at @path or below it during this period. */
 bool places_had_below(int write, const char *path);
 
