@@ -199,6 +199,12 @@ ORIGINAL("unpins_clear", int original_clear(struct store_txn *txn));
 
 WRAP("unpins_clear", int wrapped_clear(struct store_txn *txn))
 {
+	struct partial_copy copy = { .n_holes = 0 };
+
+	/* A copy that heals later gets the pin of its root in place of its frame. */
+	while (holes_next_copy(txn, &copy.cid, &copy) == 0)
+		if (cid_defined(&copy.frame))
+			item_add(&left_by_reset[fiber_machine()->index], &copy.cid);
 	list_each_entry (struct node_pin, pin, &node_of(fiber_machine())->repository.pins, item)
 		item_add(&left_by_reset[fiber_machine()->index], &pin->cid);
 	return original_clear(txn);
