@@ -20,6 +20,7 @@ struct pass {
 /* What one kept version has at the current path. */
 struct earlier {
 	struct stamped_folder parent; /* It is empty for the root. */
+	struct entry_name name;
 	struct stamped_entry entry;
 	bool has_parent, is_known; /* The first block of @parent, and @entry, could be read. */
 	bool decides; /* The entry is readable or absent, so what it has replaced is not needed. */
@@ -40,17 +41,17 @@ struct lost_entry {
 	struct buf *losers; /* It gets the conflict copies of the entry. */
 	const char **paths; /* the sorted paths below the entry; "" is the entry itself */
 	size_t n_paths;
+	struct entry_name path; /* its own path, as the beginning of that of its first hole */
 };
 
 static int salvage_entry(struct pass *pass, struct lost_entry *lost);
 
 /* ---- one hole ---- */
 
-/* Sets @ret to the earlier entry of @name, or to its whole database. */
-static int read_loser(struct build *build, struct entry_name name, struct earlier *earlier,
-		      struct loser *ret)
+/* Sets @ret to the earlier entry, or to its whole database. */
+static int read_loser(struct build *build, struct earlier *earlier, struct loser *ret)
 {
-	struct loser database = { .stem = unit_stem_of(name) };
+	struct loser database = { .stem = unit_stem_of(earlier->name) };
 	int r = 0;
 
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
@@ -62,7 +63,7 @@ static int read_loser(struct build *build, struct entry_name name, struct earlie
 	}
 	if (r >= 0)
 		r = unit_is_database(build, &database.unit);
-	*ret = r == 1 ? database : (struct loser){ name, { { earlier->entry } } };
+	*ret = r == 1 ? database : (struct loser){ earlier->name, { { earlier->entry } } };
 	return r < 0 && !block_is_missing(r) ? r : 0;
 }
 
@@ -102,16 +103,21 @@ static bool is_outdated(const struct salvage *salvage, const struct earlier *ear
 	return false;
 }
 
+/* Returns the number up to which the earlier content of @hole has been copied. */
+static uint64_t mark_of(const struct stamped_entry *hole)
+{
+	return hole->stamps.touched.actor == ACTOR_SALVAGED ? hole->stamps.touched.number : 0;
+}
+
 /* Adds the last readable content of a hole to its losers, and marks the hole. Each side of a lost
  * merge can give a copy. */
-static int copy_earlier(struct pass *pass, struct lost_entry *lost)
+static int copy_earlier(struct pass *pass, struct lost_entry *lost, struct earlier *sources,
+			uint64_t copied)
 {
 	struct entry_stamps *stamps = &lost->entry.stamps;
-	const uint64_t copied =
-	    stamps->touched.actor == ACTOR_SALVAGED ? stamps->touched.number : 0;
 
 	for (size_t i = 0; i < pass->salvage->n_kept; i++) {
-		struct earlier *earlier = &lost->earlier[i];
+		struct earlier *earlier = &sources[i];
 		struct loser loser;
 		int r;
 
@@ -119,9 +125,9 @@ static int copy_earlier(struct pass *pass, struct lost_entry *lost)
 		    earlier->is_known && entry_written(&earlier->entry).number <= copied;
 		if (!earlier->is_known || earlier->decides ||
 		    has_same_link(&earlier->entry, &lost->entry) ||
-		    is_outdated(pass->salvage, lost->earlier, i))
+		    is_outdated(pass->salvage, sources, i))
 			continue;
-		r = read_loser(pass->stamping->build, lost->name, earlier, &loser);
+		r = read_loser(pass->stamping->build, earlier, &loser);
 		if (r == 0)
 			r = is_usable(pass, &loser);
 		if (r < 0)
@@ -137,6 +143,78 @@ static int copy_earlier(struct pass *pass, struct lost_entry *lost)
 		stamps->touched.actor = ACTOR_SALVAGED;
 	}
 	return 0;
+}
+
+/* ---- a hole that was moved ---- */
+
+/* Finds the first @n bytes of @path in @version. The caller closes the parent of the zeroed @ret.
+ */
+static int look_up(struct build *build, const struct version_vector *version, const char *path,
+		   size_t n, struct earlier *ret)
+{
+	int r = build_link(build, &version->cid, 0, &ret->entry.link);
+
+	ret->entry.stamps = version->root;
+	build_begin_pass(build);
+	for (size_t at = 0; r == 0 && at < n; at += ret->name.n + 1) {
+		ret->name = (struct entry_name){ path + at, strcspn(path + at, "/") };
+		stamped_close(&ret->parent);
+		r = stamped_open(build, &ret->entry, &ret->parent);
+		if (r == 0)
+			r = stamped_find(&ret->parent, ret->name, &ret->entry);
+	}
+	ret->is_known = r == 0;
+	return r == -ENOTDIR || block_is_missing(r) ? 0 : r;
+}
+
+/* A version from before the move is read at the first @n bytes of the former path, unless it has
+ * something at the present one. The move has dropped the mark, which the former place still has. */
+static int copy_moved(struct pass *pass, struct lost_entry *lost, const struct former_place *place,
+		      size_t n)
+{
+	const struct salvage *salvage = pass->salvage;
+	struct build *build = pass->stamping->build;
+	struct earlier *sources = calloc(salvage->n_kept, sizeof(*sources));
+	struct earlier former = { .is_known = false };
+	uint64_t copied = mark_of(&lost->entry);
+	int r;
+
+	if (!sources)
+		return -ENOMEM;
+	r = look_up(build, place->version, place->path, n, &former);
+	if (former.is_known && mark_of(&former.entry) > copied)
+		copied = mark_of(&former.entry);
+	for (size_t i = 0; r == 0 && i < salvage->n_kept; i++) {
+		const struct version_vector *kept = &salvage->kept[i];
+
+		if (!(lost->earlier[i].is_known && is_present(&lost->earlier[i].entry)) &&
+		    (!version_vector_is_stamped(kept) ||
+		     version_vector_covers(place->version, kept)))
+			r = look_up(build, kept, place->path, n, &sources[i]);
+		else
+			r = look_up(build, kept, lost->path.p, lost->path.n, &sources[i]);
+	}
+	if (r == 0)
+		r = copy_earlier(pass, lost, sources, copied);
+	for (size_t i = 0; i < salvage->n_kept; i++)
+		stamped_close(&sources[i].parent);
+	stamped_close(&former.parent);
+	free(sources);
+	return r;
+}
+
+/* A repository is copied whole, so the path of its first hole can continue below @lost. */
+static int salvage_hole(struct pass *pass, struct lost_entry *lost)
+{
+	const char *rest = lost->path.p + lost->path.n;
+	const size_t n_rest = strlen(rest);
+	const struct former_place *place =
+	    byte_map_get(&pass->salvage->moved, lost->path.p, lost->path.n + n_rest);
+	const size_t n = place ? strlen(place->path) : 0;
+
+	if (n > n_rest && strcmp(place->path + n - n_rest, rest) == 0)
+		return copy_moved(pass, lost, place, n - n_rest);
+	return copy_earlier(pass, lost, lost->earlier, mark_of(&lost->entry));
 }
 
 /* ---- a folder ---- */
@@ -167,6 +245,7 @@ static int salvage_child(struct pass *pass, struct level *level, struct lost_ent
 		r = stamped_find(&earlier->parent, child->name, &earlier->entry);
 		if (r < 0 && !block_is_missing(r))
 			return r;
+		earlier->name = child->name;
 		earlier->is_known = earlier->has_parent && r == 0;
 	}
 	r = salvage_entry(pass, child);
@@ -221,6 +300,7 @@ static int write_folder(struct pass *pass, struct level *level, struct stamped_e
 static int salvage_folder(struct pass *pass, struct lost_entry *lost, size_t next)
 {
 	const size_t n_kept = pass->salvage->n_kept, path_len = pass->path.len;
+	const size_t above = pass->depth > 0 ? lost->path.n + 1 : 0;
 	struct level *level = calloc(1, sizeof(*level) + n_kept * sizeof(struct earlier));
 	int r;
 
@@ -234,6 +314,7 @@ static int salvage_folder(struct pass *pass, struct lost_entry *lost, size_t nex
 					    .paths = lost->paths + next };
 
 		child.n_paths = take_name(child.paths, lost->n_paths - next, &child.name);
+		child.path = (struct entry_name){ child.name.p - above, above + child.name.n };
 		next += child.n_paths;
 		/* The list of holes limits the work, and the kept versions repeat most blocks. */
 		build_begin_pass(pass->stamping->build);
@@ -264,7 +345,7 @@ static int salvage_entry(struct pass *pass, struct lost_entry *lost)
 		own++;
 	if (own < lost->n_paths)
 		r = salvage_folder(pass, lost, own);
-	return r == 0 && own > 0 ? copy_earlier(pass, lost) : r;
+	return r == 0 && own > 0 ? salvage_hole(pass, lost) : r;
 }
 
 /* ---- a version ---- */
@@ -290,13 +371,15 @@ static int salvage_paths(struct pass *pass)
 	struct lost_entry top = { { salvage->head.name, strlen(salvage->head.name) },
 				  pass->root.entry,
 				  calloc(salvage->n_kept, sizeof(struct earlier)),
-				  &pass->root.losers };
+				  &pass->root.losers,
+				  .path = { "", 0 } };
 	struct buf paths = BUF_INIT(0);
 	int r = top.earlier ? 0 : -ENOMEM;
 
 	for (size_t at = 0; r == 0 && at < salvage->paths.len; at += strlen(text + at) + 1)
 		r = buf_append(&paths, (const void *)&(const char *){ text + at }, sizeof(char *));
 	for (size_t i = 0; r == 0 && i < salvage->n_kept; i++) {
+		top.earlier[i].name = top.name;
 		top.earlier[i].is_known = true;
 		top.earlier[i].entry.stamps = salvage->kept[i].root;
 		r = build_link(pass->stamping->build, &salvage->kept[i].cid, 0,

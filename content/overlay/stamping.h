@@ -106,13 +106,20 @@ void merged_free_all(struct buf *merged);
 
 /* ---- salvage.c ---- */
 
+/* Where a hole was before a user or a merge gave it its present path. */
+struct former_place {
+	const struct version_vector *version; /* the latest version that has it there */
+	char path[];
+};
+
 /* A head that has lost content, and the versions from which its earlier content can be taken. */
 struct salvage {
 	struct version_vector head;
 	struct version_vector *kept; /* The latest one is first. There is at least one. */
 	size_t n_kept;
 	bool lacks_root;
-	struct buf paths; /* the stored paths of the lost holes, each terminated */
+	struct buf paths;      /* the stored paths of the lost holes, each terminated */
+	struct byte_map moved; /* a struct former_place for each of @paths whose hole was moved */
 };
 
 /* What a salvage needs beside its build. */

@@ -11,6 +11,7 @@
 #include "types/hash.h"
 #include "util/array.h"
 #include "util/clock.h"
+#include "util/order.h"
 #include "util/timer.h"
 
 #define SEARCH_MS timer_ms("merge_turn", 5000) /* the least pause between two searches */
@@ -19,7 +20,7 @@
 #define REST_SHARE 100 /* A search adds a pause of so many times the duration of its reading. */
 
 struct loss {
-	uint64_t key;   /* a hash of the lost paths and the kept versions */
+	uint64_t key;   /* a hash of the lost paths, their moves, and the kept versions */
 	int64_t due_ms; /* INT64_MAX after the salvage */
 	int64_t pause_ms;
 	bool is_found; /* The running search has found the loss. */
@@ -40,6 +41,7 @@ struct family {
 	bool has_name;          /* Peers without an edit of their own show the head. */
 	struct version *others; /* The latest one is first. */
 	size_t n;
+	struct bump places; /* the arena for the keys and values of salvage.moved */
 };
 
 /* ---- the versions of a folder ---- */
@@ -224,6 +226,54 @@ static int list_lost_paths(const struct store_txn *txn, const struct cid *head, 
 	return r;
 }
 
+/* Notes that the hole @now of the head was @then in @version, unless a later place is known. */
+static int note_place(struct family *family, const struct hole *now, const struct hole *then,
+		      const struct version *version, struct byte_map *moved)
+{
+	struct former_place *place;
+
+	if (bytes_compare(now->path, now->path_len, then->path, then->path_len) == 0 ||
+	    byte_map_get(moved, now->path, now->path_len))
+		return 0;
+	place = bump_alloc(&family->places, sizeof(*place) + then->path_len + 1 + now->path_len);
+	if (!place)
+		return -ENOMEM;
+	place->version = &version->vector;
+	memcpy(place->path, then->path, then->path_len);
+	return byte_map_put(moved,
+			    memcpy(place->path + then->path_len + 1, now->path, now->path_len),
+			    now->path_len, place);
+}
+
+/* Fills salvage.moved from the holes of the versions before the head. */
+static int find_moves(struct family *family, struct byte_map *moved)
+{
+	struct byte_map by_block = { 0 };
+	struct hole_list holes;
+	struct hole hole, *now;
+	int r = 0;
+
+	holes_list(family->txn, &family->head.vector.cid, &holes);
+	while (r == 0 && holes_next(&holes, &hole)) {
+		now = bump_alloc(&family->places, sizeof(*now));
+		r = now ? byte_map_put(&by_block, hole.cid, hole.cid_len,
+				       memcpy(now, &hole, sizeof(hole)))
+			: -ENOMEM;
+	}
+	for (size_t i = 0; i < family->n; i++) {
+		const struct version *version = &family->others[i];
+
+		holes_list(family->txn, &version->vector.cid, &holes);
+		while (r == 0 && holes_next(&holes, &hole)) {
+			now = byte_map_get(&by_block, hole.cid, hole.cid_len);
+			if (now && now->path_len > 0)
+				r = note_place(family, now, &hole, version, moved);
+		}
+	}
+	byte_map_deinit(&by_block);
+	return r;
+}
+
 /* After a downgrade, a whole copy can still have a list of holes. */
 static bool is_whole(const struct store_txn *txn, const struct cid *cid)
 {
@@ -234,17 +284,17 @@ static bool is_whole(const struct store_txn *txn, const struct cid *cid)
 	       status.status == STATUS_PINNED;
 }
 
-/* Fills the zeroed @ret, which gets no kept version if @copy needs no salvage. Returns 0 or -errno.
+/* Fills the zeroed @ret, which gets no kept version if @copy needs no salvage. It points into
+ * @family. Returns 0 or -errno.
  */
-static int plan_salvage(const struct store_txn *txn, const struct partial_copy *copy,
-			struct salvage *ret)
+static int plan_salvage(struct family *family, const struct partial_copy *copy, struct salvage *ret)
 {
-	struct family family = { .txn = txn };
+	const struct store_txn *txn = family->txn;
 	struct version_info info;
 	struct pin pin;
 	int r;
 
-	ret->lacks_root = family.head.lacks_root = census_is_lost(txn, &copy->cid);
+	ret->lacks_root = family->head.lacks_root = census_is_lost(txn, &copy->cid);
 	if (!copy->is_version || (!copy->is_usable && !ret->lacks_root))
 		return 0;
 	pin_init(&pin);
@@ -252,23 +302,30 @@ static int plan_salvage(const struct store_txn *txn, const struct partial_copy *
 	if (r < 0)
 		goto out;
 	version_info_read(&pin, &info);
-	family.head.stored = info.stored;
+	family->head.stored = info.stored;
 	if (version_is_earlier(&info) || info.suffixed || pin.name.n == 0 ||
 	    pin.name.n > VERSION_VECTOR_NAME_MAX || is_whole(txn, &copy->cid))
 		goto out;
 	r = list_lost_paths(txn, &copy->cid, &ret->paths);
 	if (r < 0 || ret->paths.len == 0)
 		goto out;
-	r = read_family(&family, &pin);
-	if (r == 0 && !is_transient(&family))
-		r = choose_kept(&family, ret);
+	r = read_family(family, &pin);
+	if (r == 0 && !is_transient(family))
+		r = choose_kept(family, ret);
+	if (r == 0 && ret->n_kept > 0)
+		r = find_moves(family, &ret->moved);
 out:
-	for (size_t i = 0; i < family.n; i++)
-		version_vector_deinit(&family.others[i].vector);
-	free(family.others);
-	version_vector_deinit(&family.head.vector);
 	pin_deinit(&pin);
 	return r;
+}
+
+static void family_deinit(struct family *family)
+{
+	for (size_t i = 0; i < family->n; i++)
+		version_vector_deinit(&family->others[i].vector);
+	free(family->others);
+	version_vector_deinit(&family->head.vector);
+	bump_free_all(family->places.chunks);
 }
 
 static void plan_deinit(struct salvage *plan)
@@ -278,6 +335,7 @@ static void plan_deinit(struct salvage *plan)
 	free(plan->kept);
 	version_vector_deinit(&plan->head);
 	buf_deinit(&plan->paths);
+	byte_map_deinit(&plan->moved);
 }
 
 /* ---- when it is salvaged ---- */
@@ -290,7 +348,8 @@ static struct loss *note_loss(struct losses *losses, const struct salvage *plan,
 
 	for (size_t at = 0, n; at < plan->paths.len; at += n + 1) {
 		n = strlen((const char *)plan->paths.data + at);
-		key += hash_short(plan->paths.data + at, n);
+		key += hash_short(plan->paths.data + at, n) +
+		       (byte_map_get(&plan->moved, plan->paths.data + at, n) != NULL);
 	}
 	for (size_t k = 0; k < plan->n_kept; k++)
 		key += hash_short(plan->kept[k].cid.bytes, plan->kept[k].cid.len);
@@ -333,13 +392,14 @@ void losses_search(struct losses *losses, struct folders *folders,
 	while (has_copy && !atomic_load(&folders->is_drained) &&
 	       store_read(folders->cluster->opt.store, &txn) == 0) {
 		const int64_t began_ms = clock_mono_ms();
+		struct family family = { .txn = txn, .places.left = SIZE_MAX };
 		struct salvage plan = { .n_kept = 0 };
 		struct loss *loss = NULL;
 		int r = holes_next_copy(txn, &copy.cid, &copy);
 
 		has_copy = r == 0;
 		if (has_copy)
-			r = plan_salvage(txn, &copy, &plan);
+			r = plan_salvage(&family, &copy, &plan);
 		store_read_end(txn);
 		reading_ms += clock_mono_ms() - began_ms;
 		if (r == 0 && plan.n_kept > 0)
@@ -349,6 +409,7 @@ void losses_search(struct losses *losses, struct folders *folders,
 		if (loss && loss->due_ms <= clock_mono_ms())
 			note_result(loss, salvage(folders, &plan));
 		plan_deinit(&plan);
+		family_deinit(&family);
 	}
 	forget_ended(losses);
 	losses->search_ms = clock_mono_ms() + SEARCH_MS;

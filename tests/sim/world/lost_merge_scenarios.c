@@ -309,6 +309,27 @@ static void the_only_survivor_replaces_a_root_that_never_arrived_without_waiting
 	expect_file("trip/plan.txt", plan);
 }
 
+static void a_lost_folder_that_a_merge_has_renamed_is_brought_back(void)
+{
+	int ours, theirs;
+
+	share_a_folder(3);
+	save(alice, "trip/days/sunday");
+	settle();
+	unplug(carol);
+	ours = save(carol, "trip/days/monday");
+	theirs = save(bob, "trip/days/thursday");
+	expect_within(MINUTE, alice, "trip/days/thursday", theirs);
+	wait_for(STORE_TIME);
+	block_kubo(bob);
+	save(bob, "trip/days/friday");
+	lose_bob_and("trip/days");
+	plug_in(carol);
+	settle();
+	expect_file("trip/days/monday", ours);
+	expect_readable(theirs);
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -324,5 +345,6 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_head_whose_root_is_lost_does_not_keep_two_new_folders_of_one_name_apart),
 	SCENARIO(
 	    the_only_survivor_replaces_a_root_that_never_arrived_without_waiting_for_an_expiry),
+	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
 	{ NULL },
 };
