@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "types/cid.h"
 
@@ -27,6 +28,15 @@ struct block_marks {
 
 /* Returns the fingerprint of the binary CID of @n bytes. */
 struct block_key block_key_of(const uint8_t *cid, size_t n);
+
+/* Returns the first bytes of @key, for uses in which a collision costs only time. */
+static inline uint64_t block_key_short(struct block_key key)
+{
+	uint64_t first;
+
+	memcpy(&first, key.bytes, sizeof(first));
+	return first;
+}
 
 /* Returns the flags of a block, or 0 if it has none. */
 uint8_t block_marks_get(const struct block_marks *marks, const struct block_key *key);

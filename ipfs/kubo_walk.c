@@ -662,6 +662,7 @@ static void finish(struct walk_call *call)
 {
 	struct kubo_walk_result *result = &call->result;
 
+	result->lacks_paths = result->n_bad > 0 && call->walk.lacks_paths;
 	if (call->status == 0 && result->n_bad + result->n_healed > 0 && call->unchecked.code == 0)
 		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
 	if (call->status == 0 && result->n_bad > 0 && !call->opt.sink)

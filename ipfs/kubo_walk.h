@@ -82,9 +82,10 @@ struct kubo_walk_options {
 };
 
 struct kubo_bad_block {
-	char *cid;    /* as text */
-	char *path;   /* below the root; it can be empty, and can have any bytes */
-	bool is_leaf; /* It is known to have no links. */
+	char *cid;      /* as text */
+	char *path;     /* below the root; it can be empty, and can have any bytes */
+	bool is_leaf;   /* It is known to have no links. */
+	uint64_t entry; /* block_key_short of walk_block_entry */
 };
 
 /* It owns its memory. A zeroed struct is an empty result. */
@@ -94,8 +95,9 @@ struct kubo_walk_result {
 	uint64_t n_unhashed;  /* the blocks that a check could not hash */
 	uint64_t n_oversized; /* those of them that exceed KUBO_BLOCK_MAX, and may have links */
 	uint64_t n_bad; /* Only this is evidence of damage, whatever the status of the walk. */
-	struct kubo_bad_block *listed; /* the first of the bad blocks */
+	struct kubo_bad_block *listed; /* the first of the bad blocks, once for each path */
 	size_t n_listed;
+	bool lacks_paths; /* see struct walk */
 	/* If @has_marks is set, a check has reached its end with healed or bad blocks. The tree can
 	 * then be the base of another walk, with these @marks. */
 	bool has_marks;

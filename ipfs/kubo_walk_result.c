@@ -22,14 +22,17 @@ static int list_bad_block(struct kubo_walk_result *result, const struct step *st
 		return -ENOMEM;
 	}
 	result->listed[result->n_listed++] =
-	    (struct kubo_bad_block){ text, (char *)path.data, block->is_leaf || step->was_leaf };
+	    (struct kubo_bad_block){ text, (char *)path.data, block->is_leaf || step->was_leaf,
+				     block_key_short(walk_block_entry(block)) };
 	return 0;
 }
 
 int kubo_walk_note_bad(struct step *step, int status)
 {
 	struct walk_call *call = step->owner;
-	const bool is_first = call->result.n_bad++ == 0 && call->status == 0;
+	struct kubo_walk_result *result = &call->result;
+	const bool is_repeat = walk_block_is_bad(&call->walk, step->block);
+	const bool is_first = result->n_bad == 0 && call->status == 0;
 	struct err *reason = is_first ? &call->group.call.error : NULL;
 	struct cid cid;
 
@@ -46,8 +49,11 @@ int kubo_walk_note_bad(struct step *step, int status)
 		    "Kubo's copy of the block %.160s is damaged; health/problems says what to do",
 		    cid_text(&cid).s);
 	walk_mark(&call->walk, step->block, true);
-	return call->result.n_listed < KUBO_WALK_LISTED_MAX ? list_bad_block(&call->result, step)
-							    : 0;
+	result->n_bad += !is_repeat;
+	if (result->n_bad > KUBO_WALK_LISTED_MAX ||
+	    result->n_listed == result->n_bad + WALK_REPEATS_MAX)
+		return 0;
+	return list_bad_block(result, step);
 }
 
 void kubo_walk_note_unchecked(struct step *step, int status, const char *reason)

@@ -24,6 +24,7 @@ enum {
 	MARK_BAD = 1 << 2,     /* The block could not be read. */
 	MARK_RECHECK = 1 << 3, /* The block is, or may lead to, one that is bad or was replaced. */
 	MARK_READ = 1 << 4, /* The block was read before the base had shown it, so it may be bad. */
+	MARK_REPEATED = 1 << 5, /* A further link to the block was skipped. */
 };
 
 /* ---- blocks ---- */
@@ -117,6 +118,13 @@ int walk_block_path(const struct walk_block *block, struct buf *out)
 	return 0;
 }
 
+struct block_key walk_block_entry(const struct walk_block *block)
+{
+	while (block->name_len == 0 && block->parent)
+		block = block->parent;
+	return block->key;
+}
+
 /* ---- heaps ---- */
 
 static int heap_push(struct walk_heap *heap, struct walk_block *block)
@@ -178,6 +186,8 @@ static void mark_with_ancestors(struct walk *walk, struct walk_block *block)
 {
 	for (; block && !block->is_marked; block = block->parent) {
 		block->is_marked = true;
+		walk->lacks_paths |=
+		    (block_marks_get(&walk->marks, &block->key) & MARK_REPEATED) != 0;
 		walk->has_lost_marks |=
 		    block_marks_add(&walk->new_marks, &block->key, MARK_RECHECK) < 0;
 	}
@@ -200,6 +210,11 @@ int walk_export_marks(const struct walk *walk, struct block_marks *ret)
 bool walk_marks_are_bad(uint8_t marks)
 {
 	return marks & MARK_BAD;
+}
+
+bool walk_block_is_bad(const struct walk *walk, const struct walk_block *block)
+{
+	return walk_marks_are_bad(block_marks_get(&walk->new_marks, &block->key));
 }
 
 /* Returns whether the base has the block with these @marks, and all below it, intact. */
@@ -306,13 +321,26 @@ static int queue_block(struct walk *walk, struct walk_block *block, struct list 
 	return r;
 }
 
+/* Returns whether the block @key is met for the first time at this path. A file can repeat a block.
+ */
+static bool note_path(struct walk *walk, struct block_key key, uint64_t path_number)
+{
+	const uint64_t mixed = block_key_short(key) ^ ~path_number;
+
+	memcpy(key.bytes, &mixed, sizeof(mixed));
+	return block_marks_get(&walk->marks, &key) == 0 &&
+	       block_marks_add(&walk->marks, &key, MARK_IN_TREE) == 0;
+}
+
 static int add_to_tree(struct walk *walk, struct walk_block *parent, const struct dag_link *link,
 		       uint32_t index)
 {
 	const bool resumes = parent->is_resumed && parent->depth < walk->resume.n;
 	const struct block_key key = block_key_of(link->cid, link->cid_len);
 	const uint8_t marks = block_marks_get(&walk->marks, &key);
+	const uint64_t path_number = link->name_len > 0 ? ++walk->n_paths : parent->path_number;
 	struct walk_block *block;
+	bool is_new_path;
 
 	if (resumes && index < walk->resume.indexes[parent->depth])
 		return 0;
@@ -320,16 +348,26 @@ static int add_to_tree(struct walk *walk, struct walk_block *parent, const struc
 		note_link(walk, &key, link->is_leaf, MARK_IN_TREE);
 	if (is_covered(marks))
 		return 0;
-	/* A block knows only its first parent, so the others are marked in case it is bad. */
+	is_new_path =
+	    marks & MARK_RECHECK && walk->repeats_left > 0 && note_path(walk, key, path_number);
 	if (marks & MARK_IN_TREE) {
+		/* A block knows only its first parent, so the others are marked in case it is bad.
+		 */
 		mark_with_ancestors(walk, parent);
-		return 0;
+		if (!(marks & MARK_RECHECK)) {
+			note_link(walk, &key, link->is_leaf, MARK_REPEATED);
+			walk->lacks_paths |= block_marks_get(&walk->new_marks, &key) != 0;
+		}
+		if (!is_new_path)
+			return 0;
+		walk->repeats_left--;
 	}
 	block = block_new(parent, link);
 	if (!block)
 		return -ENOMEM;
 	block->key = key;
 	block->index = index;
+	block->path_number = path_number;
 	block->is_resumed = resumes && index == walk->resume.indexes[parent->depth];
 	return queue_block(walk, block, &parent->link);
 }
@@ -472,6 +510,7 @@ int walk_init(struct walk *walk, const struct walk_options *opt)
 	int r = 0;
 
 	*walk = (struct walk){ .has_base = opt->base && cid_defined(opt->base),
+			       .repeats_left = opt->gives_all_paths ? WALK_REPEATS_MAX : 0,
 			       .gives_repeats = opt->gives_repeats };
 	list_init(&walk->ready);
 	list_init(&walk->base_taken);

@@ -26,6 +26,8 @@
 #include "util/list.h"
 
 #define WALK_POSITION_MAX 32
+/* The most blocks that are given again for further paths. A few blocks can form 2^100 paths. */
+#define WALK_REPEATS_MAX 100000
 
 /* A place in a tree: the index of a link on each level. An empty position is the root. */
 struct walk_position {
@@ -40,6 +42,8 @@ struct walk_options {
 	const struct walk_position *resume; /* from walk_position for @root, or NULL */
 	/* The caller recognises repeated blocks itself, so the walk needs no memory for that. */
 	bool gives_repeats;
+	/* A block in @marks is given once for each of its paths, up to WALK_REPEATS_MAX. */
+	bool gives_all_paths;
 };
 
 /* A block that the caller is to read. */
@@ -53,6 +57,7 @@ struct walk_block {
 	struct walk_block *parent;
 	unsigned refs; /* one until it has ended, and one for each child that still exists */
 	uint32_t index, depth;
+	uint64_t path_number; /* The blocks with one path share this number. */
 	bool is_taken, is_marked, is_resumed;
 	bool is_exposed; /* It is a replaced block, or below one. */
 	struct block_key key;
@@ -66,10 +71,13 @@ struct walk_heap {
 	size_t n, capacity;
 };
 
-/* The fields are private, except for @bytes_left. */
+/* The fields are private, except for the first two. */
 struct walk {
 	/* The claimed size of all that may still have to be read. */
 	uint64_t bytes_left;
+	/* A further link to a newly marked block was skipped. With the exported marks and
+	 * gives_all_paths, another walk follows it. */
+	bool lacks_paths;
 
 	struct block_marks marks;     /* The links that were seen, and the marks of the base. */
 	struct block_marks new_marks; /* The marks for walk_export_marks. */
@@ -83,6 +91,8 @@ struct walk {
 	struct list base_taken; /* The blocks of the base that the caller is reading. */
 	uint64_t base_cost;     /* The bytes that were spent on the base. */
 	uint64_t sweep_cost;    /* The @base_cost at which @undecided is swept next. */
+	uint64_t n_paths;
+	unsigned repeats_left;
 	bool has_base, gives_repeats;
 };
 
@@ -103,6 +113,12 @@ void walk_block_cid(const struct walk_block *block, struct cid *ret);
 /* Appends the names that lead from the root to @block, with slashes between them. Returns 0 or an
  * error of @out. */
 int walk_block_path(const struct walk_block *block, struct buf *out);
+
+/* Returns the key of the first block of the file or folder at the path of @block. */
+struct block_key walk_block_entry(const struct walk_block *block);
+
+/* Returns whether walk_mark has called @block bad, at any of its paths. */
+bool walk_block_is_bad(const struct walk *walk, const struct walk_block *block);
 
 /* Ends a taken block of @n bytes that has the given @links, or none if @links is NULL. Returns 0,
  * -ENOMEM, or -EBADMSG if a block of the tree has a malformed link. */

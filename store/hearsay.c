@@ -29,6 +29,15 @@ static struct block_key key_of(const struct cid *block)
 	return key;
 }
 
+static struct block_key key_of_entry(uint64_t entry)
+{
+	struct block_key key = { .hash = { 0 } };
+
+	memcpy(key.prefix, KEY, sizeof(key.prefix));
+	memcpy(key.hash, &entry, sizeof(entry));
+	return key;
+}
+
 struct bulletin hearsay_get(const struct store_txn *txn)
 {
 	MDB_val key = val_of(KEY, strlen(KEY)), val;
@@ -76,8 +85,11 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 			const struct heard_row row = { hole.was_present, hole.is_accepted,
 						       hole.is_lost };
 			const struct block_key key = key_of(&hole.cid);
+			const struct block_key entry = key_of_entry(hole.entry);
 
 			r = put_row(txn, val_of(&key, sizeof(key)), val_of(&row, sizeof(row)));
+			if (r == 0)
+				r = put_row(txn, val_of(&entry, sizeof(entry)), val_of("", 0));
 		}
 	return r;
 }
@@ -97,4 +109,12 @@ int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, stru
 	ret->is_accepted = row->is_accepted;
 	ret->is_lost = row->is_lost;
 	return 1;
+}
+
+bool hearsay_has_entry(const struct store_txn *txn, uint64_t entry)
+{
+	const struct block_key bytes = key_of_entry(entry);
+	MDB_val key = val_of(&bytes, sizeof(bytes)), val;
+
+	return holes_have_entry(txn, entry) || mdb_get(txn->txn, txn->store->meta, &key, &val) == 0;
 }

@@ -22,3 +22,6 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin);
 
 /* Works like holes_find, but returns 1 with the facts of a hole that only the hearsay has. */
 int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret);
+
+/* Works like holes_have_entry, and also looks in the hearsay. */
+bool hearsay_has_entry(const struct store_txn *txn, uint64_t entry);

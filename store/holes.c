@@ -19,6 +19,7 @@
 enum row_kind {
 	ROW_BLOCK = 'b',
 	ROW_COPY = 'c',
+	ROW_ENTRY = 'e',
 	ROW_LIST = 'l',
 	ROW_MARKS = 'm',
 };
@@ -30,7 +31,7 @@ struct row_key {
 };
 
 struct block_row {
-	uint32_t n_copies;
+	uint32_t n_paths; /* in all lists */
 	uint8_t was_present, is_accepted, is_lost, is_collected;
 };
 
@@ -47,6 +48,7 @@ struct copy_head {
 struct hole_head {
 	uint32_t path_len;
 	uint16_t cid_len, is_leaf;
+	uint64_t entry;
 };
 
 /* ---- rows ---- */
@@ -121,7 +123,8 @@ bool holes_next(struct hole_list *list, struct hole *ret)
 			      .cid_len = head.cid_len,
 			      .path = (const char *)cid + head.cid_len,
 			      .path_len = head.path_len,
-			      .is_leaf = head.is_leaf };
+			      .is_leaf = head.is_leaf,
+			      .entry = head.entry };
 	list->at = cid + head.cid_len + head.path_len;
 	return true;
 }
@@ -136,7 +139,8 @@ int holes_append(struct buf *list, const struct hole *hole)
 {
 	const struct hole_head head = { .path_len = (uint32_t)hole->path_len,
 					.cid_len = (uint16_t)hole->cid_len,
-					.is_leaf = hole->is_leaf };
+					.is_leaf = hole->is_leaf,
+					.entry = hole->entry };
 	const int r = buf_reserve(list, sizeof(head) + hole->cid_len + hole->path_len);
 
 	if (r < 0)
@@ -146,13 +150,14 @@ int holes_append(struct buf *list, const struct hole *hole)
 	return buf_append(list, hole->path, hole->path_len);
 }
 
-/* A damaged row counts as missing. */
-static int get_block(const struct store_txn *txn, const struct cid *block, struct block_row *ret)
+/* Reads a ROW_BLOCK or ROW_ENTRY. A damaged row counts as missing. */
+static int get_block(const struct store_txn *txn, enum row_kind kind, const struct cid *block,
+		     struct block_row *ret)
 {
 	MDB_val val;
-	const int r = get_row(txn, ROW_BLOCK, block, &val);
+	const int r = get_row(txn, kind, block, &val);
 
-	*ret = (struct block_row){ .n_copies = 0 };
+	*ret = (struct block_row){ .n_paths = 0 };
 	if (r < 0 || val.mv_size < sizeof(*ret))
 		return r < 0 ? r : -ENOENT;
 	memcpy(ret, val.mv_data, sizeof(*ret));
@@ -162,7 +167,7 @@ static int get_block(const struct store_txn *txn, const struct cid *block, struc
 int holes_find(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret)
 {
 	struct block_row row;
-	const int r = get_block(txn, block, &row);
+	const int r = get_block(txn, ROW_BLOCK, block, &row);
 
 	*ret = (struct hole_facts){ .was_present = row.was_present,
 				    .is_accepted = row.is_accepted,
@@ -171,10 +176,26 @@ int holes_find(const struct store_txn *txn, const struct cid *block, struct hole
 	return r;
 }
 
+/* The fingerprint takes the place of a CID in the key of its row. */
+static void name_entry(uint64_t entry, struct cid *ret)
+{
+	ret->len = sizeof(entry);
+	memcpy(ret->bytes, &entry, sizeof(entry));
+}
+
+bool holes_have_entry(const struct store_txn *txn, uint64_t entry)
+{
+	struct block_row row;
+	struct cid name;
+
+	name_entry(entry, &name);
+	return get_block(txn, ROW_ENTRY, &name, &row) == 0;
+}
+
 int holes_set_facts(struct store_txn *txn, const struct cid *block, const struct hole_facts *facts)
 {
 	struct block_row row;
-	const int r = get_block(txn, block, &row);
+	const int r = get_block(txn, ROW_BLOCK, block, &row);
 
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
@@ -185,23 +206,32 @@ int holes_set_facts(struct store_txn *txn, const struct cid *block, const struct
 	return set_row(txn, ROW_BLOCK, block, &row, sizeof(row));
 }
 
+static int count_path(struct store_txn *txn, enum row_kind kind, const struct cid *name, bool adds)
+{
+	struct block_row row;
+
+	get_block(txn, kind, name, &row);
+	if (adds)
+		row.n_paths++;
+	else if (row.n_paths > 0)
+		row.n_paths--;
+	return set_row(txn, kind, name, &row, row.n_paths > 0 ? sizeof(row) : 0);
+}
+
 /* Records that one copy more, or one less, has the holes in @list. */
 static int count_holes(struct store_txn *txn, const struct buf *list, bool adds)
 {
 	struct hole_list holes = holes_in(list->data, list->len);
-	struct block_row row;
+	struct cid block, entry;
 	struct hole hole;
-	struct cid block;
 	int r = 0;
 
 	while (r == 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
-		get_block(txn, &block, &row);
-		if (adds)
-			row.n_copies++;
-		else if (row.n_copies > 0)
-			row.n_copies--;
-		r = set_row(txn, ROW_BLOCK, &block, &row, row.n_copies > 0 ? sizeof(row) : 0);
+		name_entry(hole.entry, &entry);
+		r = count_path(txn, ROW_BLOCK, &block, adds);
+		if (r == 0)
+			r = count_path(txn, ROW_ENTRY, &entry, adds);
 	}
 	return r;
 }
@@ -443,7 +473,7 @@ static bool are_all_accepted(const struct store_txn *txn, const struct partial_c
 		if (holes_find(txn, &block, &facts) < 0 || !facts.is_accepted)
 			return false;
 	}
-	return n_accepted == copy->n_holes;
+	return n_accepted >= copy->n_holes || n_accepted >= HOLES_MAX;
 }
 
 /* Storing the status also opens the record. */

@@ -27,21 +27,25 @@
 
 #include "store/checks.h"
 
-/* The largest number of holes that a partial copy lists. With more, it is not usable. */
+/* The largest number of holes that a partial copy lists. With more, the listed ones decide whether
+ * it is usable, but no peer gives up a log or a copy for it. */
 #define HOLES_MAX 100000
 
 /* ---- holes ---- */
 
-/* One hole of a copy. The pointers are valid until the transaction ends or makes its next change.
+/* One path to a hole of a copy. A list can repeat the block with other paths. The pointers are
+ * valid until the transaction ends or makes its next change.
  */
 struct hole {
 	const uint8_t *cid;
 	size_t cid_len;
-	/* The first path to the block below the root. It is not terminated, and can have any bytes.
+	/* The path to the block below the root. It is not terminated, and can have any bytes.
 	 * It is empty for the blocks of the top folder or file. */
 	const char *path;
 	size_t path_len;
 	bool is_leaf; /* The block is known to have no links. */
+	/* A fingerprint of the CID of the file or folder at @path; see block_key_short. */
+	uint64_t entry;
 };
 
 /* A cursor in the holes of one copy. The fields are private. */
@@ -74,6 +78,9 @@ struct hole_facts {
 
 /* Reads the facts of @block. Returns 0, or -errno with zeroed facts: -ENOENT if it is no hole. */
 int holes_find(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret);
+
+/* Returns whether any hole has this hole.entry. */
+bool holes_have_entry(const struct store_txn *txn, uint64_t entry);
 
 /* Replaces the facts of @block, if it is a hole. A hole that is lost or was present is accepted,
  * and an accepted one stays so. Call holes_review afterwards. Returns 0 or -errno. */

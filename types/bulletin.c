@@ -48,9 +48,12 @@ int bulletin_add_hole(struct buf *out, const struct bulletin_hole *hole)
 {
 	const struct head head = { .flags = { hole->was_present, hole->is_accepted,
 					      hole->is_lost } };
-	const int r = add_head(out, &hole->cid, head, hole->path_len);
+	const int r = add_head(out, &hole->cid, head, sizeof(hole->entry) + hole->path_len);
 
-	return r < 0 ? r : buf_append(out, hole->path, hole->path_len);
+	if (r < 0)
+		return r;
+	buf_append(out, &hole->entry, sizeof(hole->entry));
+	return buf_append(out, hole->path, hole->path_len);
 }
 
 /* Returns the next @n bytes, or NULL if there are fewer. */
@@ -107,11 +110,16 @@ bool bulletin_next_copy(struct bulletin *rest, struct bulletin_copy *ret)
 
 bool bulletin_next_hole(struct bulletin *rest, struct bulletin_hole *ret)
 {
+	const uint8_t *entry;
 	struct bulletin path;
 	struct head head;
 
-	if (!take_entry(rest, &ret->cid, &head, &path) || path.len > UINT16_MAX)
+	if (!take_entry(rest, &ret->cid, &head, &path))
 		return false;
+	entry = take(&path, sizeof(ret->entry));
+	if (!entry || path.len > UINT16_MAX)
+		return false;
+	memcpy(&ret->entry, entry, sizeof(ret->entry));
 	ret->was_present = head.flags[0];
 	ret->is_accepted = head.flags[1];
 	ret->is_lost = head.flags[2];

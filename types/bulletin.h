@@ -35,6 +35,7 @@ struct bulletin_hole {
 	bool was_present, is_accepted, is_lost;
 	const char *path; /* It is not terminated, and can have any bytes. */
 	uint16_t path_len;
+	uint64_t entry; /* see struct hole */
 };
 
 /* Returns what was appended to @buf. */

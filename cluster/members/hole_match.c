@@ -9,6 +9,7 @@
 #include "cluster/members/supply.h"
 #include "cluster/members/survey.h"
 #include "cluster/tracker/tracker.h"
+#include "ipfs/walk.h"
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "types/cid_set.h"
@@ -23,8 +24,8 @@ bool hole_match_is_usable(const struct store_txn *txn, const struct cid *cid)
 	struct pin_row row;
 
 	return holes_get_copy(txn, cid, &copy) == 0 && copy.is_usable &&
-	       holes_are_current(txn, &copy) && pinset_find(txn, cid, &row) == 0 &&
-	       status_get(txn, row.serial, &status) == 0 &&
+	       copy.n_holes <= HOLES_MAX && holes_are_current(txn, &copy) &&
+	       pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 	       (status.status == STATUS_PIN_ERROR || status.status == STATUS_PIN_QUEUED);
 }
 
@@ -115,8 +116,9 @@ static void take_page(struct match *match, int r, const struct rpc_holes_reply *
 		match->n_holes = page->n_holes;
 		match->digest = page->digest;
 	}
-	if (r < 0 || !page->is_usable || page->holes.len == 0 || page->n_holes > HOLES_MAX ||
-	    page->digest != match->digest || has_refused_hole(match, page->holes) ||
+	if (r < 0 || !page->is_usable || page->holes.len == 0 ||
+	    page->n_holes > HOLES_MAX + WALK_REPEATS_MAX || page->digest != match->digest ||
+	    has_refused_hole(match, page->holes) ||
 	    own_supply_start(match->cluster, page->holes, OWN_SUPPLY_ANY, on_searched, match) < 0)
 		end_match(match, false);
 }

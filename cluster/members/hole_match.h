@@ -15,8 +15,8 @@
 struct cluster;
 struct store_txn;
 
-/* Returns whether this peer holds @cid, and its copy is partial, usable and current. Any thread may
- * call it. */
+/* Returns whether this peer holds @cid, and its copy is partial, usable, current and fully listed.
+ * Any thread may call it. */
 bool hole_match_is_usable(const struct store_txn *txn, const struct cid *cid);
 
 /* Describes this peer's copy of @cid in @reply, without its @first holes. reply->holes then points

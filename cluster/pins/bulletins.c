@@ -8,6 +8,7 @@
 #include "cluster/members/survey.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/pins/verdict_rules.h"
+#include "ipfs/block_marks.h"
 #include "store/hearsay.h"
 #include "store/pinset.h"
 #include "types/hash.h"
@@ -29,12 +30,22 @@ struct draft {
 	const struct store_txn *txn;
 	const struct hearing *hearing;
 	enum damaged_role role;
-	struct cid_set seen;
+	struct block_marks seen;
 	unsigned n_read;
 	struct buf out;
 };
 
-/* Earlier versions repeat no hole, because many of them share it. */
+/* Returns 1 if the draft has met this block in this file before, 0 if not, or -errno. */
+static int note_seen(struct draft *draft, const struct hole *hole)
+{
+	struct block_key key = block_key_of(hole->cid, hole->cid_len);
+
+	memcpy(key.bytes, &hole->entry, sizeof(hole->entry));
+	return block_marks_get(&draft->seen, &key) ? 1 : block_marks_add(&draft->seen, &key, 1);
+}
+
+/* Earlier versions repeat no hole of the same file, because many of them share it. Returns -EFBIG
+ * if the list is cut. */
 static int list_holes(struct draft *draft, const struct cid *copy, struct buf *out)
 {
 	struct bulletin_hole told;
@@ -46,7 +57,7 @@ static int list_holes(struct draft *draft, const struct cid *copy, struct buf *o
 	holes_list(draft->txn, copy, &holes);
 	while (r >= 0 && draft->n_read++ < READ_HOLES_MAX && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &told.cid);
-		r = cid_set_add(&draft->seen, &told.cid);
+		r = note_seen(draft, &hole);
 		if (r < 0 || (r == 1 && draft->role == DAMAGED_EARLIER) ||
 		    cid_set_has(&draft->hearing->offered, &told.cid))
 			continue;
@@ -54,11 +65,16 @@ static int list_holes(struct draft *draft, const struct cid *copy, struct buf *o
 		told.was_present = facts.was_present;
 		told.is_accepted = facts.is_accepted;
 		told.is_lost = facts.is_lost;
+		told.entry = hole.entry;
 		told.path = hole.path;
 		told.path_len = hole.path_len < UINT16_MAX ? (uint16_t)hole.path_len : UINT16_MAX;
+		/* The receiver would refuse a path that is cut after a slash or a dot. */
+		while (told.path_len > 0 && told.path_len < hole.path_len &&
+		       hole.path[told.path_len] != '/')
+			told.path_len--;
 		r = bulletin_add_hole(out, &told);
 	}
-	return r < 0 && r != -EFBIG ? r : 0;
+	return r < 0 ? r : 0;
 }
 
 static int write_copy(void *arg, const struct partial_copy *copy)
@@ -82,6 +98,9 @@ static int write_copy(void *arg, const struct partial_copy *copy)
 	memcpy(told.awaited, summary->awaited, sizeof(told.awaited));
 	buf_init(&holes, BULLETIN_MAX - COPY_HEAD_MAX - draft->out.len);
 	r = list_holes(draft, &copy->cid, &holes);
+	if (r == -EFBIG || copy->n_holes > HOLES_MAX)
+		told.n_machines = 0; /* Some of the other files are missing too. */
+	r = r == -EFBIG ? 0 : r;
 	told.holes = bulletin_of(&holes);
 	if (r == 0 && holes.len > 0 && summary->n_whole == 0)
 		r = bulletin_add_copy(&draft->out, &told);
@@ -97,10 +116,9 @@ static int write_copies(struct store *store, struct draft *draft)
 	if (r < 0)
 		return r;
 	draft->txn = txn;
-	cid_set_init(&draft->seen);
 	for (; r == 0 && draft->role < DAMAGED_UNUSED; draft->role++)
 		r = damaged_each_copy(txn, draft->role, write_copy, draft);
-	cid_set_deinit(&draft->seen);
+	block_marks_deinit(&draft->seen);
 	store_read_end(txn);
 	return r;
 }

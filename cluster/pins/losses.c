@@ -37,6 +37,7 @@ struct folder {
 	const struct cid *cid;
 	struct hole_list holes;
 	bool has_root;
+	bool is_cut;         /* @holes are not all. */
 	bool is_settled;     /* The copy is usable, and no reachable machine has a missing file. */
 	unsigned n_machines; /* The machines with the other files, or 0 if that is unknown. */
 	const struct peerid *awaited; /* the first of @n_awaited members */
@@ -122,13 +123,14 @@ static int report_files(struct report *report, const struct folder *folder, enum
 	problems_add(problems, kind, fact_text("name", folder->name),
 		     fact_text("cid", cid_text(folder->cid).s), fact_number("files", files.n),
 		     fact_number("more", files.n > PATHS_MAX ? files.n - PATHS_MAX : 0),
-		     fact_flag("lost", files.are_lost), fact_flag("whole", !folder->has_root));
+		     fact_flag("lost", files.are_lost), fact_flag("whole", !folder->has_root),
+		     fact_flag("cut", folder->is_cut));
 	for (size_t i = 0; i < files.n && i < PATHS_MAX; i++)
 		problems_add_item(problems,
 				  fact_text("paths", path_of(folder->name, &files.named[i]).s));
 	for (size_t i = 0; !files.are_lost && i < folder->n_awaited && i < VERDICT_NAMED_MAX; i++)
 		problems_add_item(problems, fact_peer("peers", &folder->awaited[i]));
-	if (is_inner && folder->n_machines > 0)
+	if (is_inner && folder->n_machines > 0 && !folder->is_cut)
 		problems_add_fact(problems, fact_number("machines", folder->n_machines));
 	/* No removal is advised if the path may show another version, or if a reachable machine has
 	 * the file. */
@@ -169,6 +171,7 @@ static int report_present(void *arg, const struct partial_copy *copy)
 	verdicts_describe(report->cluster, &copy->cid, &members);
 	folder.is_settled = copy->is_usable && !members.is_offered && members.n_whole == 0;
 	folder.n_machines = copy->is_surveyed ? 1 + members.n_whole + members.n_usable : 0;
+	folder.is_cut = copy->n_holes > HOLES_MAX;
 	folder.awaited = members.awaited;
 	folder.n_awaited = members.n_awaited;
 	return report_folder(report, &folder);

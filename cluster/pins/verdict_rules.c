@@ -197,7 +197,7 @@ static int summarize_copy(struct pass *pass)
 	bool *is_awaited = calloc(n_witnesses + 1, sizeof(*is_awaited));
 	struct hearing *hearing = pass->hearing;
 	struct hole_facts facts;
-	uint64_t n_accepted = 0;
+	bool are_accepted = true;
 	struct cid block;
 	int r;
 
@@ -206,7 +206,7 @@ static int summarize_copy(struct pass *pass)
 	while (next_block(pass, &block)) {
 		holes_find(pass->txn, &block, &facts);
 		apply_verdict(hearing, &block, &facts);
-		n_accepted += facts.is_accepted;
+		are_accepted &= facts.is_accepted;
 		entry.summary.is_offered |= cid_set_has(&hearing->offered, &block);
 		for (size_t i = 0; !facts.is_lost && i < n_witnesses; i++)
 			is_awaited[i] = is_awaited[i] || waits_for(&witnesses[i], &block);
@@ -220,8 +220,7 @@ static int summarize_copy(struct pass *pass)
 	r = buf_append(&hearing->summaries, &entry, sizeof(entry));
 	if (r == 0 && pass->has_pin && !version_pin_is_earlier(&pass->pin))
 		r = append_cid(&hearing->counted, &copy->cid);
-	if (r == 0 && !copy->is_usable && copy->has_root && copy->is_surveyed &&
-	    n_accepted == copy->n_holes)
+	if (r == 0 && !copy->is_usable && copy->has_root && copy->is_surveyed && are_accepted)
 		r = append_cid(&hearing->usable, &copy->cid);
 	return r;
 }

@@ -164,7 +164,8 @@ static void continue_check(struct copy_check *check, int status, const struct er
 		check->checked = verified_time(check->tracker, clock_now_ns());
 		kubo_walk_result_deinit(&check->result);
 		await_collection(check);
-	} else if (check->result.n_healed == 0) {
+	} else if (check->result.n_healed == 0 &&
+		   (!check->result.lacks_paths || check->n_walks >= WALKS_MAX)) {
 		check->has_ended_well = true;
 		check->done(check, status, e);
 	} else if (check->n_walks < WALKS_MAX) {
@@ -221,12 +222,13 @@ static int start_walk(struct copy_check *check)
 	opt.patience_ms = PATIENCE_MS;
 	opt.progress = on_progress;
 	opt.tree.resume = &check->resume;
+	opt.tree.gives_all_paths = true;
 	opt.holes = &check->holes;
 	opt.expects_holes = check->expects_holes;
 	if (check->n_walks++ == 0 && check->known_holes)
 		block_marks_copy(&check->holes, check->known_holes);
 	check->n_fetched = 0;
-	if (check->result.has_marks) { /* Only what was healed is read again. */
+	if (check->result.has_marks) { /* Only the marked blocks are read again. */
 		opt.tree.base = check->cid;
 		opt.tree.marks = &check->result.marks;
 		return kubo_walk(check->tracker->opt.kubo, &opt, on_walked, check, &check->call);

@@ -393,8 +393,9 @@ static int put_row(struct store_txn *txn, const struct partial_copy *copy,
 		const struct kubo_bad_block *bad = &result->listed[i];
 
 		bad_cid(bad, &block);
-		r = holes_append(&list, &(struct hole){ block.bytes, block.len, bad->path,
-							strlen(bad->path), bad->is_leaf });
+		r = holes_append(&list,
+				 &(struct hole){ block.bytes, block.len, bad->path,
+						 strlen(bad->path), bad->is_leaf, bad->entry });
 	}
 	if (r == 0)
 		r = holes_put(txn, copy, &list, &marks);

@@ -85,7 +85,11 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
 		"{machines} {machines|machine|machines}, although copies with missing files do not "
 		"count{end}",
-		{ { ". ", "status/damaged has all paths" },
+		{ { ". ", "status/damaged has all paths", .unless = "cut" },
+		  { ". ",
+		    "Further files are missing, and status/damaged lists them when these are back or "
+		    "removed. Until it lists all, sync and merges of {name} wait",
+		    .when = "cut" },
 		  { ". ",
 		    "Start or connect {peers}. If a machine is gone for good, write its name to "
 		    "peers/remove",

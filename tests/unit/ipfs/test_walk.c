@@ -34,10 +34,11 @@ struct run {
 	const struct node *base;
 	const struct block_marks *marks;
 	const struct walk_position *resume;
+	bool gives_all_paths;
 
 	unsigned n_tree, n_base, rounds;
 	uint64_t bytes;
-	bool has_position;
+	bool has_position, lacks_paths;
 	struct walk_position position;
 	struct block_marks new_marks;
 };
@@ -72,7 +73,8 @@ static void run_walk(struct run *run, const struct node *root)
 	    0, walk_init(&walk, &(struct walk_options){ .root = &root->cid,
 							.base = run->base ? &run->base->cid : NULL,
 							.marks = run->marks,
-							.resume = run->resume }));
+							.resume = run->resume,
+							.gives_all_paths = run->gives_all_paths }));
 	for (; run->ends_max == 0 || run->n_tree < run->ends_max; run->rounds++) {
 		while (n < width && (taken[n] = walk_next(&walk)))
 			n++;
@@ -91,6 +93,7 @@ static void run_walk(struct run *run, const struct node *root)
 			end_block(run, &walk, taken[i]);
 		n = 0;
 	}
+	run->lacks_paths = walk.lacks_paths;
 	run->has_position = walk_position(&walk, &run->position);
 	assert_int_equal(0, walk_export_marks(&walk, &run->new_marks));
 	walk_deinit(&walk);
@@ -559,4 +562,35 @@ TEST_WITH(the_path_of_a_part_of_a_file_is_that_of_the_file, NULL, tree_forget)
 	}
 	assert_null(walk_next(&walk));
 	walk_deinit(&walk);
+}
+
+/* Returns how often the second walk of a check reads the block @bad. */
+static unsigned count_paths(const struct node *root, struct node *bad)
+{
+	struct run first = { .random_width = 3, .gives_all_paths = true };
+	struct run second = {
+		.random_width = 3, .gives_all_paths = true, .base = root, .marks = &first.new_marks
+	};
+
+	bad->is_bad = true;
+	run_walk(&first, root);
+	assert_true(first.lacks_paths);
+	bad->n_reads = 0;
+	run_walk(&second, root);
+	assert_false(second.lacks_paths);
+	assert_true(second.n_tree <= first.n_tree + WALK_REPEATS_MAX);
+	block_marks_deinit(&first.new_marks);
+	block_marks_deinit(&second.new_marks);
+	return bad->n_reads;
+}
+
+TEST_WITH(a_bad_block_is_given_once_for_each_path_up_to_a_limit, seed_start, tree_forget)
+{
+	struct node *bad = tree_leaf(1), *file = TREE_OF(tree_file, bad, tree_leaf(2), bad);
+	struct node *root = FOLDER(FOLDER(file, file), bad, FOLDER(file, file));
+
+	assert_int_equal(5, count_paths(root, bad));
+	for (int i = 0; i < 40; i++)
+		root = FOLDER(root, root);
+	assert_true(count_paths(root, bad) > 0);
 }
