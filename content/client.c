@@ -117,6 +117,7 @@ static int look_up(struct content_task *task, void *arg)
 		.size = S_ISDIR(node->attr.mode) ? 0 : node->attr.size,
 		.mtime_ns = node->attr.mtime_ns,
 		.is_guess = node->attr.provisional,
+		.has_hole = missing_has_hole(task->content, node),
 		.is_read_only = node->role != NODE_PLAIN,
 	};
 	if (!inode_exists(overlay->log.map, node->number))

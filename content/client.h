@@ -51,6 +51,7 @@ struct client_entry {
 	/* The first block (the root of the entry's tree of blocks) has not arrived, so the type or
 	 * size may be wrong. */
 	bool is_guess;
+	bool has_hole; /* A part of the file is known to be missing. */
 	/* The entry cannot be changed. It is in an earlier version, or it was found below a CID
 	 * (the @root of client_find) instead of below files/. */
 	bool is_read_only;

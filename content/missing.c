@@ -5,11 +5,14 @@
 
 #include "content/blocks.h"
 #include "content/internal.h"
+#include "content/reader.h"
+#include "ipfs/block_marks.h"
 #include "store/hearsay.h"
 #include "types/hash.h"
 
 /* The number of blocks whose links one run of a task searches. */
 #define BLOCKS_PER_RUN 16
+#define PROOF_STEP_BYTES ((size_t)1 << 20) /* the bytes that one run of a proof reads */
 
 /* ---- the store ---- */
 
@@ -50,12 +53,24 @@ uint64_t missing_hash(struct content *content, const struct cid *pin)
 		return 0;
 	holes_list(txn, pin, &holes);
 	while (holes_next(&holes, &hole))
-		sum += hash_short(hole.cid, hole.cid_len);
+		sum += hash_short(hole.cid, hole.cid_len) ^ hole.entry;
 	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &heard);)
 		if (cid_equal(&heard.cid, pin))
 			sum += hash_short(heard.holes.data, heard.holes.len);
 	store_read_end(txn);
 	return sum;
+}
+
+static bool is_listed(struct content *content, const struct cid *file)
+{
+	struct store_txn *txn;
+	bool has_entry;
+
+	if (store_read(content->store, &txn) < 0)
+		return true;
+	has_entry = hearsay_has_entry(txn, block_key_short(block_key_of(file->bytes, file->len)));
+	store_read_end(txn);
+	return has_entry;
 }
 
 /* ---- the search in a file ---- */
@@ -87,14 +102,17 @@ static int queue_links(struct content_task *task, struct unixfs *block)
 	return r < 0 ? r : 0;
 }
 
-/* Searches one block, for which its parent states @size bytes. A peer without a copy must fetch the
- * blocks above a hole too, but spends only one timeout on them. */
-static int search_block(struct content_task *task, const struct cid *cid, uint64_t size)
+/* Searches one block, for which its parent states @size bytes. In a file that @has_hole, a peer
+ * without a copy must fetch the blocks above the hole too, but spends only one timeout on them. Any
+ * other file can have inherited a hole a moment ago, as by touch. Only this Kubo is searched for
+ * that. */
+static int search_block(struct content_task *task, const struct cid *cid, uint64_t size,
+			bool has_hole)
 {
 	const enum block_hole hole = block_hole(task->content, cid);
 	const int64_t spent_ms = task->content->overlay.now_ms - task->began_ms;
-	const bool fetches = hole != BLOCK_NO_HOLE ||
-			     (cid_codec(cid) == CODEC_DAG_PB && spent_ms < CONTENT_TIMEOUT_MS);
+	const bool fetches = hole != BLOCK_NO_HOLE || (has_hole && cid_codec(cid) == CODEC_DAG_PB &&
+						       spent_ms < CONTENT_TIMEOUT_MS);
 	struct unixfs block;
 	int r;
 
@@ -116,6 +134,7 @@ static int search_block(struct content_task *task, const struct cid *cid, uint64
 
 static int search_file(struct content_task *task, const struct cid *root)
 {
+	const bool has_hole = is_listed(task->content, root);
 	struct folder_listing *queue = task->progress.listing;
 	struct cid cid;
 	int r = 0;
@@ -135,7 +154,7 @@ static int search_file(struct content_task *task, const struct cid *root)
 			return task_yield(task);
 		r = cid_from_bytes(queue->bytes.data + next.at, next.cid_len, &cid, &task->error);
 		if (r == 0)
-			r = search_block(task, &cid, next.size);
+			r = search_block(task, &cid, next.size, has_hole);
 		queue->blocks_read += r == 0;
 	}
 	return r;
@@ -158,12 +177,12 @@ enum caller_intent missing_intent(struct content_task *task)
 	return task->caller.get_intent ? task->caller.get_intent(task) : INTENT_UNKNOWN;
 }
 
-/* Finds the stored content of a file or link. Returns false if no hole can be in it. */
-static bool find_content(struct content *content, const struct node *node, struct cid *ret)
+/* Finds the stored content of a file or link. Returns false if it has none. */
+static bool find_stored(struct content *content, const struct node *node, struct cid *ret)
 {
 	struct inode inode;
 
-	if (S_ISDIR(node->attr.mode) || node->role != NODE_PLAIN || !missing_is_possible(content))
+	if (S_ISDIR(node->attr.mode) || node->role != NODE_PLAIN)
 		return false;
 	if (inode_find(content->overlay.log.map, ITEM_INODE, node->number, &inode))
 		cid_copy(ret, &inode.base.cid);
@@ -172,22 +191,18 @@ static bool find_content(struct content *content, const struct node *node, struc
 	return cid_defined(ret);
 }
 
-/* The function does not wait. A first block that is not cached is read for the next call. */
-static bool may_have_hole(struct content_task *task, const struct node *node)
+/* Does the same, but returns false if this peer knows no hole. */
+static bool find_content(struct content *content, const struct node *node, struct cid *ret)
 {
-	struct unixfs block;
+	return missing_is_possible(content) && find_stored(content, node, ret);
+}
+
+bool missing_has_hole(struct content *content, const struct node *node)
+{
 	struct cid cid;
 
-	if (!find_content(task->content, node, &cid))
-		return false;
-	if (block_hole(task->content, &cid) != BLOCK_NO_HOLE)
-		return true;
-	if (cid_codec(&cid) != CODEC_DAG_PB)
-		return false;
-	if (block_is_cached(task->content, &cid))
-		return block_get(task, &cid, BLOCK_ON_DISK, &block) != 0 || block.n_links > 0;
-	block_read_ahead(task->content, &cid);
-	return true;
+	return find_content(content, node, &cid) &&
+	       (is_listed(content, &cid) || block_hole(content, &cid) != BLOCK_NO_HOLE);
 }
 
 void missing_limit_caching(struct content_task *task, const struct node *node,
@@ -195,7 +210,7 @@ void missing_limit_caching(struct content_task *task, const struct node *node,
 {
 	if (missing_is_stand_in(node))
 		shown->name_timeout = shown->attr_timeout = 0;
-	else if (may_have_hole(task, node))
+	else if (missing_has_hole(task->content, node))
 		shown->attr_timeout = 0;
 }
 
@@ -228,10 +243,56 @@ int missing_check_stat(struct content_task *task, const struct node *node)
 	const bool is_stand_in = missing_is_stand_in(node);
 	enum caller_intent intent;
 
-	if (!is_stand_in && (has_opened(task, node) || !may_have_hole(task, node)))
+	if (!is_stand_in && (has_opened(task, node) || !missing_has_hole(task->content, node)))
 		return 0;
 	intent = missing_intent(task);
 	if (intent == INTENT_COPY || (is_stand_in && intent == INTENT_UNKNOWN))
 		return missing_check_read(task, node);
 	return 0;
+}
+
+/* ---- damage that is still unknown ---- */
+
+/* Such a file needs no proof, so its open need not find out which program calls. */
+static bool is_one_cached_block(struct content_task *task, const struct cid *cid)
+{
+	struct unixfs block;
+
+	return block_is_cached(task->content, cid) &&
+	       block_get(task, cid, BLOCK_ON_DISK, &block) == 0 && block.n_links == 0;
+}
+
+static int read_in_order(void *task, const struct base *base, uint64_t off, size_t n,
+			 struct buf *out)
+{
+	struct reader reader = { .next = off, .in_order = off + n };
+	int r;
+
+	reader_open(&reader, &base->cid, base->size);
+	r = reader_get(task, &reader, off, n, out);
+	reader_deinit(&reader);
+	return r;
+}
+
+int missing_prove_readable(struct content_task *task, const struct node *node)
+{
+	struct task_progress *progress = &task->progress;
+	struct buf bytes = BUF_INIT(0);
+	struct cid cid;
+	int r;
+
+	if (!progress->must_prove)
+		progress->must_prove =
+		    task->caller.may_overwrite && find_stored(task->content, node, &cid) &&
+		    !is_one_cached_block(task, &cid) && task->caller.may_overwrite(task);
+	if (!progress->must_prove || progress->proved_bytes >= node->attr.size)
+		return 0;
+	r = overlay_read(&task->content->overlay, node, progress->proved_bytes, PROOF_STEP_BYTES,
+			 read_in_order, task, &bytes);
+	buf_deinit(&bytes);
+	if (r != 0)
+		return r;
+	progress->proved_bytes += PROOF_STEP_BYTES;
+	r = task_may_wait(task);
+	return r < 0 ? r : task_yield(task);
 }

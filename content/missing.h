@@ -12,6 +12,7 @@
  * - A file with a hole cannot be opened only for reading, so no copy of it begins.
  * - cp, mv and install cannot stat a source with a hole, because they may remove their target
  *   before they open the source.
+ * - cp cannot open a source with damage that is still unknown, if it would then cut a target.
  * - The kernel caches no answer that depends on the program.
  *
  * Threads: the caller holds content.lock.
@@ -36,7 +37,10 @@ bool missing_is_stand_in(const struct node *node);
 /* Returns what the calling program does with the task's node or entry. */
 enum caller_intent missing_intent(struct content_task *task);
 
-/* Shortens the timeouts in @shown if @node may have a hole. */
+/* Returns whether @node is a file or link with a known hole. It reads no block. */
+bool missing_has_hole(struct content *content, const struct node *node);
+
+/* Shortens the timeouts in @shown if @node has a hole. */
 void missing_limit_caching(struct content_task *task, const struct node *node,
 			   struct content_node *shown);
 
@@ -46,3 +50,7 @@ int missing_check_read(struct content_task *task, const struct node *node);
 
 /* Checks that the calling program may see the attributes of @node. Returns the same values. */
 int missing_check_stat(struct content_task *task, const struct node *node);
+
+/* Reads all of the file @node if the calling program is about to overwrite another one with it.
+ * Returns 0, CONTENT_WAIT, or the error of the read. */
+int missing_prove_readable(struct content_task *task, const struct node *node);

@@ -66,6 +66,8 @@ struct task_caller {
 	bool (*removes_trees)(struct content_task *task);
 	/* Returns what the calling program does with the task's node or entry. */
 	enum caller_intent (*get_intent)(struct content_task *task);
+	/* Returns whether the calling program is cp, and may copy the task's node onto a file. */
+	bool (*may_overwrite)(struct content_task *task);
 };
 
 /* The state that content/ collects during one run of a task. It is zeroed before each run. */
@@ -112,6 +114,8 @@ struct task_progress {
 	/* The size of a leaf of the file that is searched for holes, or 0. Other blocks of that
 	 * size count as leaves, and are not read. */
 	uint64_t leaf_size;
+	bool must_prove; /* The open first reads the whole file (missing.h). */
+	uint64_t proved_bytes;
 
 	/* The following objects are allocated on demand, and freed when the task ends. */
 

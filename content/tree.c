@@ -293,6 +293,8 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 	if (r != 0)
 		return r;
 	r = guess_check_open(task, node, flags & O_TRUNC);
+	if (r == 0 && reads)
+		r = missing_prove_readable(task, node);
 	if (r != 0)
 		return r;
 	r = sync_await_room(task, overlay_open(&task->content->overlay, node, flags, &open->file));

@@ -117,6 +117,22 @@ static enum caller_intent intent_of(struct content_task *task)
 	return role == COPY_TARGET ? INTENT_REPLACE : INTENT_COPY;
 }
 
+static bool may_overwrite(struct content_task *task)
+{
+	const struct fs *fs = container_of(task, struct content_request, task)->fs;
+	struct buf path = BUF_INIT(0);
+	char program[32];
+	bool may;
+
+	program_of(task, program, sizeof(program));
+	may = strcmp(program, "cp") == 0 &&
+	      (content_path(task, &path) < 0 ||
+	       caller_may_overwrite(task->caller.thread, fs->opt.mountpoint,
+				    (const char *)path.data));
+	buf_deinit(&path);
+	return may;
+}
+
 /* Returns 0 if the mount accepts changes and the caller has the right to change pins. Otherwise
  * returns -errno. */
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
@@ -163,6 +179,7 @@ struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino
 		.is_rm = is_rm,
 		.removes_trees = removes_trees,
 		.get_intent = intent_of,
+		.may_overwrite = may_overwrite,
 	};
 	request->task.changes = access != ACCESS_READ;
 	request->task.node = content_request_node(ino);

@@ -6,7 +6,8 @@
 
 #include "types/unixfs_names.h"
 
-#define LINKS_MAX 8 /* the symbolic links that are followed in one operand */
+#define LINKS_MAX 8     /* the symbolic links that are followed in one operand */
+#define OPERANDS_MAX 16 /* the operands that are resolved for each file that cp opens */
 
 /* Returns the rest of @path if that is at or below @folder, and otherwise NULL. */
 static const char *below(const char *path, const char *folder)
@@ -40,6 +41,8 @@ static bool resolve(const struct copy_command *command, const char *operand, cha
 	unsigned n_links = 0;
 
 	*ret = '\0';
+	if (*operand != '/' && !*command->folder)
+		return false;
 	if (snprintf(todo, PATH_MAX, "%s/%s", *operand == '/' ? "" : command->folder, operand) >=
 	    PATH_MAX)
 		return false;
@@ -88,6 +91,12 @@ static const char *extension_of(const char *path)
 	return name + strlen(name) - unixfs_name_extension(name, strlen(name));
 }
 
+/* With -t or --target-directory, the last operand is a source. */
+static bool names_target(const char *option)
+{
+	return option[1] == '-' ? option[2] == 't' : strchr(option, 't') != NULL;
+}
+
 enum copy_role copy_command_role(const struct copy_command *command, const char *path)
 {
 	const char *end = command->words + command->n;
@@ -99,8 +108,7 @@ enum copy_role copy_command_role(const struct copy_command *command, const char 
 	for (const char *word = command->words + strlen(command->words) + 1; word < end;
 	     word += strlen(word) + 1) {
 		if (has_options && word[0] == '-') {
-			/* With -t or --target-directory, the last operand is a source. */
-			if (word[1] == '-' ? word[2] == 't' : strchr(word, 't') != NULL)
+			if (names_target(word))
 				return COPY_MAYBE_SOURCE;
 			has_options = strcmp(word, "--") != 0;
 		} else if (rest) {
@@ -115,4 +123,74 @@ enum copy_role copy_command_role(const struct copy_command *command, const char 
 		return COPY_MAYBE_SOURCE;
 	return *rest || strcmp(extension_of(source), extension_of(path)) == 0 ? COPY_TARGET
 									      : COPY_MAYBE_FOLDER;
+}
+
+/* ---- whether a target exists ---- */
+
+/* Looks at @target/@name@rest. Returns -1 if a file may be there, 1 if none is, and 0 if the cache
+ * lacks its folder. */
+static int look_at(const struct copy_command *command, const char *target, const char *name,
+		   const char *rest)
+{
+	char path[PATH_MAX];
+	enum copy_found found;
+
+	if (snprintf(path, PATH_MAX, "%s%s%s%s", target, *name ? "/" : "", name, rest) >=
+		PATH_MAX ||
+	    !*path)
+		return -1;
+	found = command->find(path);
+	if (found == COPY_FOUND_UNKNOWN)
+		return -1;
+	if (found != COPY_FOUND_UNCACHED)
+		return found == COPY_FOUND_NOTHING;
+	descend(path, "..", 2);
+	return command->find(path) == COPY_FOUND_FOLDER;
+}
+
+/* Returns whether the file at @rest below @source has no target yet. cp puts @source into @target,
+ * or in its place. */
+static bool is_new(const struct copy_command *command, const char *source, const char *rest,
+		   const char *target)
+{
+	char name[PATH_MAX];
+	int inside, in_place;
+
+	snprintf(name, PATH_MAX, "%s", source);
+	for (size_t n = strlen(name); n > 0 && name[n - 1] == '/'; n--)
+		name[n - 1] = '\0';
+	inside = look_at(command, target, basename(name), rest);
+	in_place = look_at(command, target, "", rest);
+	return inside >= 0 && in_place >= 0 && inside + in_place > 0;
+}
+
+bool copy_command_may_overwrite(const struct copy_command *command, const char *path)
+{
+	const char *operands[OPERANDS_MAX], *end = command->words + command->n;
+	char target[PATH_MAX];
+	bool is_known = false;
+	size_t n = 0;
+
+	if (command->n == 0 || end[-1] != '\0')
+		return true;
+	for (const char *word = command->words + strlen(command->words) + 1; word < end;
+	     word += strlen(word) + 1) {
+		if (n == OPERANDS_MAX)
+			return true;
+		if (word[0] != '-')
+			operands[n++] = word;
+		else if (n > 0 || names_target(word) ||
+			 strncmp(word, "--parents", strlen("--pa")) == 0)
+			return true;
+	}
+	if (n == 0 || !resolve(command, operands[--n], target))
+		return true;
+	for (size_t i = 0; i < n; i++) {
+		const char *rest = below_operand(command, operands[i], path);
+
+		if (rest && !is_new(command, operands[i], rest, target))
+			return true;
+		is_known |= rest != NULL;
+	}
+	return !is_known;
 }

@@ -83,6 +83,9 @@ out while an upload is merely interrupted.
   lost folder.
 - A large folder lists the names that it still has, and ends with the error.
 
+If *cp* may be about to overwrite a file, its open first reads the whole source,
+and so fails also at damage that was not known.
+
 ## When the present version cannot be fetched
 
 A holder keeps its version of a folder, even beyond its expiry, until it has a

@@ -77,6 +77,8 @@ json_t *files_describe(struct job *job, const struct client_entry *entry)
 		files_set_time(object, "time", clock_timespec(entry->mtime_ns).tv_sec);
 	if (entry->is_guess)
 		json_object_set_new(object, "unavailable", json_true());
+	if (entry->has_hole)
+		json_object_set_new(object, "missing", json_true());
 	if (S_ISREG(entry->mode) && !(entry->is_guess && entry->size == KUBO_BLOCK_MAX))
 		json_object_set_new(object, "size", json_integer((json_int_t)entry->size));
 	if (S_ISLNK(entry->mode) && client_readlink(client, entry, &target) == 0)

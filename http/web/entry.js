@@ -30,7 +30,7 @@ export function copiesOf(entry, suffix = '') {
 function noteOf(name, { type, target, readable, unavailable, missing }, isTop) {
 	if (type === 'link')
 		return `link to ${shown(target ?? '')}`;
-	if (unavailable)
+	if (unavailable || missing)
 		return isTop ? '' : missing ? 'missing; see the overview' : 'not here yet';
 	if (!readable)
 		return 'no permission';

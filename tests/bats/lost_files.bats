@@ -85,6 +85,50 @@ problems_are() {
 	cmp -n 2M rescued good/docs/film
 }
 
+@test "cp leaves its target alone at damage that nothing has found yet" {
+	store
+	cp -a good backup
+	ln -s "$D" Documents
+	cp -a good/docs backup/Documents
+	grep -rlF "$MARK" "$IPFS_PATH/blocks" | xargs truncate -s 5
+	refused "Input/output error" cp -a Documents/film backup/docs/
+	refused "Input/output error" cp -a Documents/ backup
+	diff -r good/docs backup/docs
+	diff -r good/docs backup/Documents
+}
+
+@test "all files that share a missing block are named, here and on the web page" {
+	local path paths=(film longer same tax/film tax2/film)
+	rm good/docs/{letter,tax/*}
+	cp -a good/docs/{film,same}
+	cp -a good/docs/{film,tax/}
+	cp -a good/docs/{tax,tax2}
+	head -c 1M /dev/urandom | cat - good/docs/film >good/docs/longer
+	store
+	lose "${paths[@]}"
+	[ "$(wc -l <"$M/status/damaged")" = 5 ]
+	cp -a good backup
+	for path in "${paths[@]}"; do
+		refused "Input/output error" mv "$D/$path" "backup/docs/$path"
+	done
+	diff -r good backup
+	wait_for 30 grep 'no machine has them' "$M/health/problems"
+	command -v chromium >/dev/null || return 0
+	timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/browse.py" "$(api_url)" "$BATS_TEST_TMPDIR/chromium" <<-EOF
+		open overview
+		wait docs/tax2/film
+		wait The other files of docs are on 1 machine
+		wait archive/heal
+		shots missing-overview
+		open files
+		wait link docs
+		shots missing-top
+		click link docs
+		wait missing; see the overview
+		shots missing-files
+	EOF
+}
+
 @test "one problem names the missing files, and its command ends it" {
 	local name
 	store
