@@ -69,14 +69,17 @@ int seen_new(struct cluster *cluster)
 
 int seen_read(const char *data_folder, struct buf *out)
 {
-	struct buf list = BUF_INIT(SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	struct buf list = BUF_INIT(2 * SEEN_PEERS_MAX * sizeof(struct peer_entry));
 	const struct peer_entry *entries;
 	size_t n;
 	int r = peer_list_read(data_folder, SEEN_FILE, &list);
 
+	if (r == 0 && path_has(data_folder, SEEN_FILE))
+		r = peer_list_read(data_folder, SYNCED_FILE, &list);
 	entries = peer_list(&list, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = buf_append(out, &entries[i].peer, sizeof(entries[i].peer));
+		if (peer_list_find(&list, &entries[i].peer) == &entries[i])
+			r = buf_append(out, &entries[i].peer, sizeof(entries[i].peer));
 	buf_deinit(&list);
 	return r;
 }

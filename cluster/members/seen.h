@@ -25,8 +25,8 @@ struct cluster;
 /* The file in the data folder that lists the present and former members. */
 #define SEEN_FILE "seen"
 
-/* Reads SEEN_FILE in @data_folder. Appends each current or former member to @out as a struct
- * peerid, and returns 0 or -errno. The function also works while the peer is not running. */
+/* Reads SEEN_FILE in @data_folder, and its durable copy. Appends each current or former member to
+ * @out as a struct peerid, and returns 0 or -errno. It also works while the peer is not running. */
 int seen_read(const char *data_folder, struct buf *out);
 
 /* Returns the number of other members, and appends each as a struct peerid to @up or to @down.
