@@ -37,6 +37,8 @@
 #define PASS_INTERVAL_MS 60000
 /* Delay after a pass or a request has failed. */
 #define RETRY_MS 10000
+/* The least time between two passes that only look whether an awaited move has arrived. */
+#define MOVE_CHECK_MS 10000
 /* A pass is followed by a pause of this many times its duration. */
 #define REST_SHARE 20
 /* Maximum number of pins in one request. */
@@ -548,12 +550,8 @@ static void pass_done(uv_work_t *work, int cancelled)
 	sweep->n_running--;
 	sweep->rest_until_ms =
 	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
-	if (pass->moves.awaited.latest > 0)
-		sweep->next_pass_ms = now_ms + RETRY_MS;
-	else
-		sweep->next_pass_ms = pass->n > 0 || pass->records.n_closed > 0
-					  ? now_ms + PASS_INTERVAL_MS
-					  : INT64_MAX;
+	sweep->next_pass_ms =
+	    pass->n > 0 || pass->records.n_closed > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
 	sweep->moves = pass->moves;
 	sweep->moves.are_known = !cancelled && pass->status == 0;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
@@ -585,9 +583,10 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 		return false;
 	if (sweep->search_due || sweep->changed.len > 0)
 		return true;
-	/* The report has to end soon after a user has ended the records, which changes no pin. */
-	if (sweep->reports_vanished &&
-	    store_progress_ms(sweep->folders->cluster->opt.store) >= sweep->pass.began_ms)
+	/* The end of a record or of a fetch changes the store, but no pin. */
+	if (store_progress_ms(sweep->folders->cluster->opt.store) >= sweep->pass.began_ms &&
+	    (sweep->reports_vanished || (sweep->moves.awaited.latest > 0 &&
+					 clock_mono_ms() >= sweep->pass.began_ms + MOVE_CHECK_MS)))
 		return true;
 	return (sweep->pass.serials.len > 0 || sweep->has_records) &&
 	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms);
