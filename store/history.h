@@ -5,16 +5,17 @@
  * - "present" until a newer version replaces it, or the folder is removed;
  * - "earlier" after that, while its pin remains in the pinset, normally until the pin expires;
  * - "complete" if the local Kubo has all its content;
- * - "last" if it has left the pinset, but is still pinned in Kubo (NOTE_LAST_VERSION in notes.h).
+ * - "usable" if the local Kubo lacks only blocks for which no work waits (holes.h);
+ * - "last" if it has left the pinset, but Kubo still protects it (NOTE_LAST_VERSION in notes.h).
  *
- * Invariant: once a peer has all the content of a version, that peer goes on storing at least one
- * complete version of the folder for as long as the folder exists. Otherwise all content could be
- * lost, in these steps:
+ * Invariant: while a folder exists, under whatever name, the expiry of a version takes no blocks
+ * from this peer before a later version has a checked copy without a new hole, here or on the
+ * holders to which the folder has moved. Otherwise all content could be lost, in these steps:
  * 1. Peer A pins a new version.
  * 2. A leaves the cluster before any other peer has copied the new version.
  * 3. The earlier versions expire, and the other peers unpin them.
  * So each version of which this peer has a whole or partial copy becomes a last version when it
- * leaves the pinset, until last_versions.h allows unpinning it.
+ * leaves the pinset, until last_versions.h allows unpinning it, or a user gives it up.
  *
  * history_resolve is the only rule for which of several pins has the name.
  *
