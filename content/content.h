@@ -67,7 +67,7 @@ struct content_cluster {
 	 * fuse.on_demand. Such a peer makes an exception if the pin is meant for all peers, but
 	 * none of the peers that do store content answers.
 	 *
-	 * It can also return VERSION_SAFE_WITH_HOLES (overlay/version.h).
+	 * That case and a partial copy give VERSION_SAFE_IF_INTACT (overlay/version.h).
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 	/* Asks the members for @block, which takes some seconds. The callback may be NULL. */

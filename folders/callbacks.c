@@ -28,7 +28,7 @@
 
 /* ---- callbacks that block ---- */
 
-_Static_assert(SAFE_WITH_HOLES == VERSION_SAFE_WITH_HOLES, "the result is passed on");
+_Static_assert(SAFE_IF_INTACT == VERSION_SAFE_IF_INTACT, "the result is passed on");
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
 /* Runs the change @rq with blocking_request, and attributes it to @caller in the audit log. */

@@ -88,7 +88,7 @@ static bool is_freshly_pinned(const struct cluster *cluster, const struct store_
 
 /* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno, such as
  * NOT_RECEIVED. @replies has the statuses of the other peers; with NULL, only this peer counts.
- * With @may_keep, this peer stores a version that lacks holders. */
+ * With @may_keep, this peer stores a version that lacks holders, which gives SAFE_IF_INTACT. */
 static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
 		   bool may_keep, struct err *e)
 {
@@ -119,14 +119,15 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 	if (r == 0 && may_keep && replies && lacks_holders(&pin, statuses)) {
 		reason[0] = '\0';
 		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
+		r = r == 1 ? SAFE_IF_INTACT : r;
 	}
 	pin_deinit(&pin);
 	store_read_end(txn);
 	if (r == -ENOENT) /* the pin was removed meanwhile, so nothing has to be stored */
 		return 1;
-	if (r < 0)
+	if (r != 0)
 		return r;
-	if (r > 0 || copies.by_state[COPY_CONFIRMED] > 0)
+	if (copies.by_state[COPY_CONFIRMED] > 0)
 		return 1;
 	if (replies && !*reason && copies.by_state[COPY_ABSENT] > 0 &&
 	    copies.by_state[COPY_COMING] == 0)
@@ -292,7 +293,7 @@ static void end_query(struct folders *folders, struct check *check, bool is_awai
 		check->result = is_held(folders, &check->cid, replies, is_awaited, &check->error);
 	note_absence(folders, check);
 	buf_reset(&check->usable);
-	if (check->result != 1 && replies)
+	if (check->result <= 0 && replies)
 		note_partial_copies(folders, check, replies);
 	if (check->result == 0 && replies && is_awaited)
 		waits_note(folders, &check->cid, replies);
@@ -321,13 +322,13 @@ int safe_check(struct folders *folders, const struct cid *cid, struct err *e)
 		return r;
 	if (own_copy(folders, cid).partial == COPY_PARTIAL_USABLE &&
 	    blocking_holes_match(folders, &folders->cluster->opt.self, cid))
-		return SAFE_WITH_HOLES;
+		return SAFE_IF_INTACT;
 	check = take(folders, cid);
 	if (!check)
 		return err_sys(e, -ENOMEM, "cannot ask the peer");
 	ask_holders(folders, check);
-	r = has_matching_holder(folders, check) ? SAFE_WITH_HOLES : check->result;
-	if (r != SAFE_WITH_HOLES)
+	r = has_matching_holder(folders, check) ? SAFE_IF_INTACT : check->result;
+	if (r != SAFE_IF_INTACT)
 		*e = check->error;
 	put_back(folders, check);
 	return r;
@@ -342,7 +343,7 @@ bool safe_is_known(struct folders *folders, const struct cid *cid)
 		return false;
 	if (check->query && blocking_wait(folders, check->query, 0))
 		end_query(folders, check, false);
-	is_safe = check->result == 1 || check->usable.len > 0;
+	is_safe = check->result > 0 || check->usable.len > 0;
 	if (!is_safe && clock_mono_ms() >= check->late_ms)
 		begin_query(folders, check);
 	check->was_late = true;

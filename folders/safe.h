@@ -11,10 +11,14 @@
 
 #include <stdbool.h>
 
-/* A result of safe_check: a holder has a usable copy, and this peer's Kubo has none of its holes.
- * Kubo was searched during that very call, so blocks that it has afterwards without a new upload
- * are on the holder too. */
-#define SAFE_WITH_HOLES 2
+/*
+ * A result of safe_check: the version is safe if this peer's Kubo still has the blocks that were
+ * made from the log. There are two cases:
+ * - A holder has a usable copy, and this peer's Kubo has none of its holes. Kubo was searched
+ *   during that very call, so blocks that it has afterwards without a new upload are on the holder.
+ * - This peer stands in for the holders (no_copies_keep). The check of its copy can have any age.
+ */
+#define SAFE_IF_INTACT 2
 
 struct cid;
 struct err;
@@ -30,7 +34,7 @@ void safe_free(struct folders *folders);
  * thread. */
 void safe_tick(struct folders *folders);
 
-/* Implements content_cluster.is_safe: returns 1 if the version @cid is safe, SAFE_WITH_HOLES, 0 if
+/* Implements content_cluster.is_safe: returns 1 if the version @cid is safe, SAFE_IF_INTACT, 0 if
  * it is not safe yet, or -errno. While a query is late, the function repeats the result of the
  * previous query for
  * @cid, or returns 0 if there was none. Blocks for up to half a second, and while holes are

@@ -26,7 +26,7 @@ struct store_txn;
  * - No peer that holds copies is reachable.
  *
  * Returns:
- * - 1 once Kubo has pinned all of the content.
+ * - 1 once Kubo has pinned all of the content. A block can have been lost since the check.
  * - 0 if the caller must call again later.
  * - -EIO if Kubo lacks some of the content.
  * - Another -errno. */

@@ -65,13 +65,13 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 	return 0;
 }
 
-/* Turns a result of version_io.is_safe into 1, 0 or -errno. A copy with holes counts only if Kubo
- * has all blocks that were made from the log, because none of them is a hole then. */
-static int rule_out_own_holes(struct change *change, const struct version_io *io, int safe)
+/* Turns a result of version_io.is_safe into 1, 0 or -errno. For VERSION_SAFE_IF_INTACT, it hashes
+ * all blocks that were made from the log, which can still replace a bad one. */
+static int verify_own_blocks(struct change *change, const struct version_io *io, int safe)
 {
 	int r = 0;
 
-	if (safe != VERSION_SAFE_WITH_HOLES)
+	if (safe != VERSION_SAFE_IF_INTACT)
 		return safe;
 	if (change->publish.blocks != PUBLISH_BLOCKS_HELD)
 		return 0;
@@ -521,7 +521,7 @@ static bool is_safely_merged(struct overlay *overlay, struct change *change,
 		io->unlock(io->arg);
 		r = io->has_safe_successor(io->arg, &vector);
 		io->lock(io->arg);
-		r = rule_out_own_holes(change, io, r);
+		r = verify_own_blocks(change, io, r);
 	}
 	version_vector_deinit(&vector);
 	return r == 1 && !change_is_dirty(change);
@@ -578,7 +578,7 @@ static int check_version(struct overlay *overlay, struct change *change,
 	io->lock(io->arg);
 	if (safe == -EIO && is_moved_loss(overlay, change, io, &state.version))
 		safe = 1;
-	safe = rule_out_own_holes(change, io, safe);
+	safe = verify_own_blocks(change, io, safe);
 	if (change_needs_rebuild(change))
 		return 0;
 	use = io->name_use(io->arg, change->name, &state.version);

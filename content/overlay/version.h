@@ -73,7 +73,7 @@ struct hold {
 void hold_cid(const struct hold *hold, struct cid *ret);
 
 /* A result of version_io.is_safe. */
-#define VERSION_SAFE_WITH_HOLES 2
+#define VERSION_SAFE_IF_INTACT 2
 
 /* What the members say about a block that the local Kubo has not fetched. */
 enum block_fate {
@@ -135,8 +135,9 @@ struct version_io {
 	 *
 	 *   1       if a peer to which the pin is allocated stores all blocks of the pin, or if the
 	 *           pin was removed, so that nothing is left to store;
-	 *   2       (VERSION_SAFE_WITH_HOLES) if such a peer has a usable partial copy, and the
-	 *           local Kubo has none of its holes. The log may still have one;
+	 *   2       (VERSION_SAFE_IF_INTACT) if it is safe provided that the local Kubo still has
+	 *           the blocks that were made from the log: such a peer lacks only blocks that the
+	 *           local Kubo lacks too, or the local Kubo has the only copy;
 	 *   0       if the version is not safe yet;
 	 *   -errno  after an error; -EIO means that a peer reports a failure.
 	 */

@@ -652,7 +652,7 @@ static int is_safe(void *arg, const struct cid *cid)
 	if (osim.calm || (!osim.holder_is_away && sim_chance(70)))
 		found->is_complete = mark(found->cid, found->cid_len);
 	return !found->is_complete && osim.accepts_holes && find_block(cid->bytes, cid->len)
-		   ? VERSION_SAFE_WITH_HOLES
+		   ? VERSION_SAFE_IF_INTACT
 		   : found->is_complete;
 }
 

@@ -515,7 +515,45 @@ static void survivors_that_have_never_met_connect_to_each_other(void)
 	settle();
 }
 
+/* ---- a machine without copies as the only holder ---- */
+
+static int has_checked_own_copy(struct daemon *daemon, void *arg)
+{
+	struct status_row status;
+	struct store_txn *txn;
+	uint64_t serial;
+	bool is_checked;
+
+	need(store_read(daemon->store, &txn) == 0);
+	is_checked = tracker_next_handover(txn, 0, &serial) == 0 &&
+		     status_get(txn, serial, &status) == 0 &&
+		     tracker_handover_state(&status) == HANDOVER_COMPLETE;
+	store_read_end(txn);
+	return is_checked;
+}
+
+static void an_offline_laptop_hashes_its_new_blocks_right_before_it_drops_its_log(void)
+{
+	int hotel;
+
+	set_up(alice, HOLDER);
+	add_member(bob, ON_DEMAND);
+	settle();
+	unplug(bob);
+	wait_for(2 * MINUTE);
+	hotel = save(bob, "trip/hotel.txt");
+	for (int i = 0; !peer_call(bob, has_checked_own_copy, NULL); i++) {
+		need(i < MINUTE / MILLISECOND);
+		wait_for(MILLISECOND);
+	}
+	spoil(bob, "trip/hotel.txt", BLOCK_MISSING);
+	expect_sync(MINUTE, bob);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+}
+
 const struct scenario hole_scenarios[] = {
+	SCENARIO(an_offline_laptop_hashes_its_new_blocks_right_before_it_drops_its_log),
 	SCENARIO(a_new_folder_with_a_lost_root_leaves_the_name_to_its_namesake),
 	SCENARIO(survivors_that_have_never_met_connect_to_each_other),
 	SCENARIO(a_laptop_names_a_missing_file_until_it_heals_even_if_it_is_off_then),

@@ -24,24 +24,15 @@ struct reach {
 
 static struct buf versions, self_held; /* struct cid */
 static struct reach *before;           /* for each write, at losses_begin */
-/* struct cid: the versions that a machine without copies has begun to keep, and those of them that
- * were protected when a destruction began. */
-static struct buf self_kept, once_protected;
 static bool has_destroyed;
 static int64_t last_destruction;
 
-static bool is_among(const struct buf *roots, const struct cid *root)
+static void add_once(struct buf *roots, const struct cid *root)
 {
 	each_item (const struct cid, known, roots)
 		if (cid_equal(known, root))
-			return true;
-	return false;
-}
-
-static void add_once(struct buf *roots, const struct cid *root)
-{
-	if (!is_among(roots, root))
-		item_add(roots, root);
+			return;
+	item_add(roots, root);
 }
 
 void losses_note_version(const struct cid *root)
@@ -155,21 +146,6 @@ static bool has_held(const struct machine *machine, const struct cid *block)
 	return !peer_is_on_demand(machine) && node_copy(node_of(machine), block)->stored != 0;
 }
 
-/* Endangers the writes of @root whose own blocks are gone. */
-static void endanger_gone_files(const struct cid *root)
-{
-	const int write = write_in(root);
-	struct dag_link link;
-	struct cid child;
-
-	if (write > 0 && losses_has_hole(root))
-		judge_note_endangered(write, NULL);
-	if (write != ENTRY_FOLDER)
-		return;
-	for (struct dag_links links = blocks_links(root); blocks_next_link(&links, &link, &child);)
-		endanger_gone_files(&child);
-}
-
 /* A machine without copies is the holder of its own version while it reaches no other one. */
 ORIGINAL("no_copies_keep", typeof(no_copies_keep) original_keep);
 
@@ -178,13 +154,8 @@ WRAP("no_copies_keep", int wrapped_keep(struct cluster *cluster, const struct st
 {
 	const int r = original_keep(cluster, txn, serial, pin, e);
 
-	if (r == 0)
-		add_once(&self_kept, &pin->cid);
-	if (r != 1 || is_among(&self_held, &pin->cid))
-		return r;
-	item_add(&self_held, &pin->cid);
-	if (is_among(&once_protected, &pin->cid))
-		endanger_gone_files(&pin->cid);
+	if (r == 1)
+		add_once(&self_held, &pin->cid);
 	return r;
 }
 
@@ -230,9 +201,6 @@ void losses_begin(void)
 {
 	note_destruction();
 	before = survey();
-	each_item (const struct cid, root, &self_kept)
-		if (safety_of_tree(root) == PROTECTED)
-			add_once(&once_protected, root);
 }
 
 void losses_end(const struct machine *dead_disk)
