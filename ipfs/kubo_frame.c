@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "ipfs/kubo_call.h"
+#include "ipfs/kubo_chain.h"
 #include "util/container.h"
 
 #define PART_BYTES ((size_t)256 << 10) /* A part ends with the link that reaches this size. */
@@ -14,11 +14,8 @@ struct link_list {
 	size_t n;
 };
 
-/* Each of the three calls makes one request at a time. */
 struct frame_call {
-	struct kubo_call call;
-	struct kubo_call *request;
-	bool is_cancelled;
+	struct kubo_chain chain;
 	struct kubo_frame *frame;
 
 	/* for building */
@@ -35,65 +32,18 @@ struct frame_call {
 	struct dag_links parts;
 };
 
-static void cancel(struct kubo_call *any)
+static void deinit(void *chain)
 {
-	struct frame_call *call = container_of(any, struct frame_call, call);
+	struct frame_call *call = chain;
 
-	call->is_cancelled = true;
-	kubo_cancel(call->request);
+	buf_deinit(&call->part.bytes);
+	buf_deinit(&call->top.bytes);
+	buf_deinit(&call->top_block);
 }
 
 static struct frame_call *call_new(struct kubo *kubo, kubo_done done, void *arg)
 {
-	static const struct kubo_call_ops ops = { .cancel = cancel };
-	struct frame_call *call = calloc(1, sizeof(*call));
-
-	if (call)
-		call->call =
-		    (struct kubo_call){ .kubo = kubo, .ops = &ops, .done = done, .arg = arg };
-	return call;
-}
-
-static void call_free(struct frame_call *call)
-{
-	buf_deinit(&call->part.bytes);
-	buf_deinit(&call->top.bytes);
-	buf_deinit(&call->top_block);
-	free(call);
-}
-
-/* Passes on @r, the result of starting the first request. */
-static int note_start(struct frame_call *call, int r, struct kubo_call **ret_call)
-{
-	if (r < 0)
-		call_free(call);
-	else if (ret_call)
-		*ret_call = &call->call;
-	return r;
-}
-
-/* @e may be NULL. */
-static void end(struct frame_call *call, int status, const struct err *e)
-{
-	struct err reason;
-
-	if (status < 0 && !e) {
-		err_sys(&reason, status, "cannot protect the blocks around a missing one");
-		e = &reason;
-	}
-	call->call.done(call->call.arg, status, status < 0 ? e : NULL);
-	call_free(call);
-}
-
-static bool end_if_failed(struct frame_call *call, int status, const struct err *e)
-{
-	if (status < 0)
-		end(call, status, e);
-	else if (call->is_cancelled)
-		end(call, -ECANCELED, NULL);
-	else
-		return false;
-	return true;
+	return kubo_chain_new(kubo, sizeof(struct frame_call), "cannot protect the blocks around a missing one", deinit, done, arg);
 }
 
 /* ---- building ---- */
@@ -177,15 +127,15 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	struct frame_call *call = arg;
 	struct err reason;
 
-	if (end_if_failed(call, status, e))
+	if (kubo_chain_end_if_failed(&call->chain, status, e))
 		return;
 	if (call->n_unread > 0 && call->sink.refusal.code < 0) {
-		end(call, call->sink.refusal.code, &call->sink.refusal);
+		kubo_chain_end(call, call->sink.refusal.code, &call->sink.refusal);
 	} else if (call->n_unread > 0) {
-		end(call, err_set(&reason, -ENOENT, "further blocks are wrong or lost"), &reason);
+		kubo_chain_end(call, err_set(&reason, -ENOENT, "further blocks are wrong or lost"), &reason);
 	} else {
 		status = end_part(call);
-		end(call, status < 0 ? status : end_list(call, &call->top, &call->frame->cid),
+		kubo_chain_end(call, status < 0 ? status : end_list(call, &call->top, &call->frame->cid),
 		    NULL);
 	}
 }
@@ -210,8 +160,8 @@ int kubo_frame_build(struct kubo *kubo, const struct kubo_frame_options *opt,
 	r = uv_random(NULL, NULL, &salt, sizeof(salt), 0, NULL);
 	snprintf(call->title, sizeof(call->title), "pinfs frame %016llx", salt);
 	if (r == 0)
-		r = kubo_walk(kubo, &walk, on_walked, call, &call->request);
-	return note_start(call, r, ret_call);
+		r = kubo_walk(kubo, &walk, on_walked, call, &call->chain.request);
+	return kubo_chain_start(&call->chain, r, ret_call);
 }
 
 /* ---- pinning ---- */
@@ -225,10 +175,10 @@ static void send_next(void *arg, int status, const struct err *e)
 	struct cid cid;
 	size_t start, n;
 
-	if (end_if_failed(call, status, e))
+	if (kubo_chain_end_if_failed(&call->chain, status, e))
 		return;
 	if (call->n_unsent-- == 0) {
-		end(call, 0, NULL);
+		kubo_chain_end(call, 0, NULL);
 		return;
 	}
 	start = call->n_unsent > 0 ? ends[call->n_unsent - 1] : 0;
@@ -236,12 +186,12 @@ static void send_next(void *arg, int status, const struct err *e)
 	n = ends[call->n_unsent] - start;
 	cid_of_block(CODEC_DAG_CBOR, block, n, &cid);
 	if (cid_equal(&cid, &call->frame->cid))
-		status = kubo_block_pin(call->call.kubo, &cid, block, n, send_next, call,
-					&call->request);
+		status = kubo_block_pin(call->chain.call.kubo, &cid, block, n, send_next, call,
+					&call->chain.request);
 	else
-		status = kubo_block_put(call->call.kubo, &cid, block, n, send_next, call,
-					&call->request);
-	end_if_failed(call, status, NULL);
+		status = kubo_block_put(call->chain.call.kubo, &cid, block, n, send_next, call,
+					&call->chain.request);
+	kubo_chain_end_if_failed(&call->chain, status, NULL);
 }
 
 int kubo_frame_pin(struct kubo *kubo, struct kubo_frame *frame, kubo_done done, void *arg,
@@ -253,17 +203,17 @@ int kubo_frame_pin(struct kubo *kubo, struct kubo_frame *frame, kubo_done done, 
 		return -ENOMEM;
 	call->frame = frame;
 	call->n_unsent = frame->ends.len / sizeof(size_t);
-	return note_start(call, kubo_pin_lock(kubo, send_next, call, &call->request), ret_call);
+	return kubo_chain_start(&call->chain, kubo_pin_lock(kubo, send_next, call, &call->chain.request), ret_call);
 }
 
 /* ---- checking ---- */
 
 static int read_block(struct frame_call *call, const struct cid *cid, kubo_data_done done)
 {
-	struct kubo *kubo = call->call.kubo;
+	struct kubo *kubo = call->chain.call.kubo;
 
 	return kubo_block_get(kubo, cid, true, kubo->cfg.ipfs_request_timeout_ms, done, call,
-			      &call->request);
+			      &call->chain.request);
 }
 
 static void read_next_part(void *arg, int status, struct buf *data, const struct err *e)
@@ -272,22 +222,22 @@ static void read_next_part(void *arg, int status, struct buf *data, const struct
 	struct dag_link link;
 	struct cid part;
 
-	if (end_if_failed(call, status, e))
+	if (kubo_chain_end_if_failed(&call->chain, status, e))
 		return;
 	status = dag_links_next(&call->parts, &link);
 	if (status != 1) {
-		end(call, status, NULL);
+		kubo_chain_end(call, status, NULL);
 		return;
 	}
 	status = cid_from_bytes(link.cid, link.cid_len, &part, NULL);
-	end_if_failed(call, status < 0 ? status : read_block(call, &part, read_next_part), NULL);
+	kubo_chain_end_if_failed(&call->chain, status < 0 ? status : read_block(call, &part, read_next_part), NULL);
 }
 
 static void on_top(void *arg, int status, struct buf *data, const struct err *e)
 {
 	struct frame_call *call = arg;
 
-	if (end_if_failed(call, status, e))
+	if (kubo_chain_end_if_failed(&call->chain, status, e))
 		return;
 	call->top_block = *data;
 	*data = (struct buf){ 0 };
@@ -301,5 +251,5 @@ int kubo_frame_check(struct kubo *kubo, const struct cid *cid, kubo_done done, v
 {
 	struct frame_call *call = call_new(kubo, done, arg);
 
-	return call ? note_start(call, read_block(call, cid, on_top), ret_call) : -ENOMEM;
+	return call ? kubo_chain_start(&call->chain, read_block(call, cid, on_top), ret_call) : -ENOMEM;
 }

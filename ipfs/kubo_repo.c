@@ -220,16 +220,27 @@ static const struct {
 	{ 0x13, "sha2-512" },      { 0x14, "sha3-512" },      { 0x15, "sha3-384" },
 	{ 0x16, "sha3-256" },      { 0x17, "sha3-224" },      { 0x19, "shake-256" },
 	{ 0x1b, "keccak-256" },    { 0x1d, "keccak-512" },    { 0x1e, "blake3" },
-	{ 0x56, "dbl-sha2-256" },  { 0xb220, "blake2b-256" }, { 0xb240, "blake2b-512" },
-	{ 0xb260, "blake2s-256" },
+	{ 0x56, "dbl-sha2-256" }, { 0x1a, "keccak-224" }, { 0x1c, "keccak-384" },
 };
 
-static const char *hash_name(uint64_t code)
+/* BLAKE2 has a code for each length: one of these, plus the number of bytes. */
+#define BLAKE2B_BASE 0xb200
+#define BLAKE2S_BASE 0xb240
+#define BLAKE2S_LAST 0xb260
+#define HASH_NAME_MAX 32
+
+/* Writes Kubo's name of a hash function. Returns false if Kubo accepts no such function. */
+static bool name_hash(uint64_t code, char ret[HASH_NAME_MAX])
 {
+	ret[0] = '\0';
+	if (code > BLAKE2B_BASE && code <= BLAKE2S_BASE)
+		snprintf(ret, HASH_NAME_MAX, "blake2b-%" PRIu64, 8 * (code - BLAKE2B_BASE));
+	else if (code > BLAKE2S_BASE && code <= BLAKE2S_LAST)
+		snprintf(ret, HASH_NAME_MAX, "blake2s-%" PRIu64, 8 * (code - BLAKE2S_BASE));
 	for (size_t i = 0; i < ARRAY_LEN(hashes); i++)
 		if (hashes[i].code == code)
-			return hashes[i].name;
-	return NULL;
+			snprintf(ret, HASH_NAME_MAX, "%s", hashes[i].name);
+	return ret[0] != '\0';
 }
 
 /* {"Key":"bafk...","Size":9}; the key of a put block is always a CIDv1. */
@@ -263,67 +274,52 @@ static void put_done(struct kubo_call *call, int status, const struct err *e)
 
 static const struct kubo_call_ops put_ops = { .value = block_value, .done = put_done };
 
-/* Starts a block/put with the given @path. */
-static int start_put(struct kubo *kubo, const char *path, const struct kubo_call_ops *ops,
-		     const struct cid *cid, struct http_file block, kubo_done done, void *arg,
-		     struct kubo_call **ret_call)
-{
-	struct block_call *block_call = kubo_call_new(kubo, sizeof(*block_call), ops, path, arg);
-
-	if (!block_call)
-		return -ENOMEM;
-	cid_copy(&block_call->cid, cid);
-	block_call->call.done = done;
-	block_call->call.file = (struct http_file){ block.n ? block.p : "", block.n };
-	return kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
-}
-
-int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
-		   kubo_done done, void *arg, struct kubo_call **ret_call)
-{
-	const uint8_t *hash;
-	uint64_t code, len;
-	size_t n_hash;
-	int r, n_len;
-	char path[128];
-
-	hash = cid_multihash(cid, &n_hash);
-	r = varint_get(hash, n_hash, 1, &code);
-	n_len = r < 0 ? r : varint_get(hash + r, n_hash - (size_t)r, 1, &len);
-	if (n_len < 0 || !hash_name(code))
-		return -EOPNOTSUPP;
-	snprintf(path, sizeof(path),
-		 "block/put?cid-codec=%" PRIu64 "&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true",
-		 cid_codec(cid), hash_name(code), len);
-	r = start_put(kubo, path, &put_ops, cid, (struct http_file){ data, n }, done, arg,
-		      ret_call);
-	if (r == 0)
-		kubo_count(kubo, KUBO_BLOCKS_ASKED, 1);
-	return r;
-}
-
 static void pin_done(struct kubo_call *call, int status, const struct err *e)
 {
 	kubo_count(call->kubo, KUBO_PINS_FAILED, status < 0);
 	call->done(call->arg, status, e);
 }
 
+static const struct kubo_call_ops pin_ops = { .value = block_value, .done = pin_done };
+
 /* Kubo pins the CID that it builds from the options, and only format=v0 builds a CIDv0. */
+static int start_put(struct kubo *kubo, bool pins, const struct cid *cid, struct http_file block, kubo_done done, void *arg,
+		     struct kubo_call **ret_call)
+{
+	char format[32] = "format=v0", name[HASH_NAME_MAX], path[160];
+	struct block_call *block_call;
+	uint64_t code, len;
+	size_t n_hash;
+	const uint8_t *hash = cid_multihash(cid, &n_hash);
+	int r = varint_get(hash, n_hash, 1, &code);
+
+	if (r < 0 || varint_get(hash + r, n_hash - (size_t)r, 1, &len) < 0 || !name_hash(code, name))
+		return -EOPNOTSUPP;
+	if (!pins || cid_version(cid) > 0)
+		snprintf(format, sizeof(format), "cid-codec=%" PRIu64, cid_codec(cid));
+	snprintf(path, sizeof(path), "block/put?%s&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true%s",
+		 format, name, len, pins ? "&pin=true" : "");
+	block_call = kubo_call_new(kubo, sizeof(*block_call), pins ? &pin_ops : &put_ops, path, arg);
+	if (!block_call)
+		return -ENOMEM;
+	cid_copy(&block_call->cid, cid);
+	block_call->call.done = done;
+	block_call->call.file = (struct http_file){ block.n ? block.p : "", block.n };
+	r = kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	kubo_count(kubo, pins ? KUBO_PINS_ASKED : KUBO_BLOCKS_ASKED, r == 0);
+	return r;
+}
+
+int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
+		   kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	return start_put(kubo, false, cid, (struct http_file){ data, n }, done, arg, ret_call);
+}
+
 int kubo_block_pin(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call)
 {
-	static const struct kubo_call_ops ops = { .value = block_value, .done = pin_done };
-	char format[32] = "format=v0", path[128];
-	int r;
-
-	if (cid_version(cid) > 0)
-		snprintf(format, sizeof(format), "cid-codec=%" PRIu64, cid_codec(cid));
-	snprintf(path, sizeof(path),
-		 "block/put?%s&mhtype=sha2-256&mhlen=32&allow-big-block=true&pin=true", format);
-	r = start_put(kubo, path, &ops, cid, (struct http_file){ data, n }, done, arg, ret_call);
-	if (r == 0)
-		kubo_count(kubo, KUBO_PINS_ASKED, 1);
-	return r;
+	return start_put(kubo, true, cid, (struct http_file){ data, n }, done, arg, ret_call);
 }
 
 static const struct kubo_call_ops find_ops = { .value = block_value };

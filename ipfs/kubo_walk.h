@@ -67,6 +67,8 @@ struct kubo_walk_options {
 	struct walk_options tree;
 	bool is_direct;                /* Only the root counts. */
 	const struct path *repository; /* NULL if pinfs cannot read Kubo's files */
+	/* The folder of the known leaves (known_leaves.h), which must outlive the walk, or NULL. */
+	const char *data_folder;
 	/* A block is given up when no block has arrived from other nodes for this time. With 0,
 	 * nothing is fetched. */
 	int64_t patience_ms;
@@ -109,10 +111,10 @@ struct kubo_walk_result {
 typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
 			       const struct err *e);
 
-/* Starts a walk, which stores no pointer to the options, except for the sink. Kubo decodes the
- * blocks that pinfs cannot. If that fails too, the walk ends with an error, but the block is not
- * bad. It ends with -ESTALE if a block of the base is wrong or missing, since nothing may be
- * skipped then. Returns 0 or -ENOMEM. */
+/* Starts a walk, which stores no pointer to the options, except for the sink and the data folder.
+ * Kubo decodes the blocks that pinfs cannot. If that fails too, the walk ends with an error, but
+ * the block is not bad. It ends with -ESTALE if a block of the base is wrong or missing, since
+ * nothing may be skipped then. Returns 0 or -ENOMEM. */
 int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
 	      void *arg, struct kubo_call **ret_call);
 
@@ -152,20 +154,10 @@ size_t kubo_walk_list_awaited(const struct kubo_call *call, struct cid *ret, siz
 /* Adds @blocks to the known holes of a running walk, which stops waiting for them. */
 void kubo_walk_give_up(struct kubo_call *call, const struct block_marks *blocks);
 
-/* Returns whether kubo_pin_root has to use pin/add for @cid, which fetches the missing blocks. */
-static inline bool kubo_pin_root_fetches(const struct cid *cid)
-{
-	size_t n;
-	const uint8_t *hash = cid_multihash(cid, &n);
-
-	return n != 2 + HASH_SHA256_BYTES || hash[0] != MULTIHASH_SHA2_256;
-}
-
 /* Pins @cid recursively without reading its tree, which the caller has fetched. The call first
  * waits for a garbage collection. If that has deleted the root, Kubo fetches it within
  * @patience_ms.
  *
- * It stores the root again with block/put, whose option `pin` does not traverse the tree. For a
- * hash function other than sha2-256, it uses pin/add, which is only slower. */
+ * It stores the root again with block/put, whose option `pin` does not traverse the tree. */
 int kubo_pin_root(struct kubo *kubo, const struct cid *cid, int64_t patience_ms, kubo_done done,
 		  void *arg, struct kubo_call **ret_call);

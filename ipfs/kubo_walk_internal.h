@@ -26,7 +26,7 @@ struct step {
 	unsigned n_requests;       /* for other nodes */
 	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
 	bool was_lost;             /* Kubo's block was damaged or missing during this step. */
-	bool was_leaf;             /* Its damaged file is as large as its whole subtree. */
+	bool was_leaf;             /* The unreadable block is known to have had no links. */
 	/* The result of a job. @data is NULL if the job has only found the file. */
 	int status;
 	uint8_t *data;

@@ -433,26 +433,45 @@ static bool can_get_base(struct op *op)
 	return cid_defined(&base.cid) || ops_folder_is_busy(op, true);
 }
 
+enum after_fetch {
+	AFTER_FETCH_FAIL, /* The copy can get no pin, or its survey is still right. */
+	AFTER_FETCH_PIN,
+	AFTER_FETCH_CHECK,
+};
+
+/* A frame protects nothing below a former hole, so then the root needs its pin again. */
+static enum after_fetch step_after_fetch(const struct op *op)
+{
+	const struct kubo_walk_result *result = &op->check.result;
+	const bool has_root = !partial_lacks_root(&op->cid, result);
+	unsigned change = HOLES_FILLED;
+
+	if (!op->was_listed)
+		return has_root ? AFTER_FETCH_PIN : AFTER_FETCH_FAIL;
+	if (result->n_bad > 0 && op->holes.is_partial)
+		change = partial_compare(op->tracker, &op->cid, result);
+	if (change == 0 && cid_equal(&op->check.base.cid, &op->cid))
+		return AFTER_FETCH_FAIL;
+	if (has_root && cid_defined(&op->holes.frame) && (change & HOLES_FILLED))
+		return AFTER_FETCH_PIN;
+	return AFTER_FETCH_CHECK;
+}
+
 /* Continues after a fetch that has reached its end. op->check.result has the holes that it has
- * passed. A frame protects nothing below a former hole, so then the root needs its pin again. */
+ * passed. */
 static void pin_fetched(struct op *op, const struct err *e)
 {
+	const enum after_fetch step = step_after_fetch(op);
 	struct copy_check *check = &op->check;
-	const bool has_holes = check->result.n_bad > 0;
-	const bool can_pin = partial_can_pin_root(&op->cid, &check->result);
-	const unsigned change = has_holes && op->holes.is_partial
-				    ? partial_compare(op->tracker, &op->cid, &check->result)
-				    : HOLES_FILLED;
 
-	if (op->was_listed ? change == 0 && cid_equal(&check->base.cid, &op->cid) : !can_pin) {
+	if (step == AFTER_FETCH_FAIL) {
 		copy_check_error(op->tracker, check, e, op->error);
 		fail_with_text(op);
 		return;
 	}
 	partial_add_holes(&check->result, &check->holes);
 	kubo_walk_result_deinit(&check->result);
-	if (op->was_listed &&
-	    !(cid_defined(&op->holes.frame) && change & HOLES_FILLED && can_pin)) {
+	if (step == AFTER_FETCH_CHECK) {
 		start_check(op);
 		return;
 	}
@@ -506,18 +525,17 @@ static void on_walk_progress(void *arg, const struct kubo_progress_report *repor
  * has found all holes. */
 static bool needs_survey(const struct op *op)
 {
-	return op->was_listed && op->holes.may_pass &&
+	return op->was_listed && op->holes.passing != PASSES_NONE &&
 	       (!cid_defined(&op->holes.frame) || !cid_equal(&op->check.base.cid, &op->cid));
 }
 
-/* Returns whether the fetch also passes blocks that the members have not denied. In an own version,
- * a collection has probably deleted such a block, and the log sends it again. */
+/* Returns whether the fetch also passes blocks that the members have not denied. */
 static bool expects_holes(const struct op *op)
 {
-	const bool may_be_resent = op->holes.is_own && !op->holes.is_partial;
+	const enum op_passing passing = op->holes.passing;
 
-	return needs_survey(op) ||
-	       (op->holes.may_pass && op->room.limit != FETCH_REFUSED && !may_be_resent);
+	return needs_survey(op) || (op->room.limit != FETCH_REFUSED &&
+				    (passing == PASSES_LATE || passing == PASSES_DENIED_OR_LATE));
 }
 
 static void start_walk(struct op *op)
@@ -572,13 +590,9 @@ static void start_pinning(struct op *op)
 		pin_add(op);
 }
 
-/* A check takes each missing block for damage, so it gets only copies that have had all blocks. */
 static void start_with_base(struct op *op)
 {
-	const struct op_holes *holes = &op->holes;
-	const bool may_lack_blocks = holes->has_row ? !holes->is_only_damaged : op->owns_pin;
-
-	if (op->was_listed && !(holes->may_pass && may_lack_blocks))
+	if (op->was_listed && (op->holes.passing == PASSES_NONE || !op->holes.needs_fetch))
 		start_check(op);
 	else
 		start_pinning(op);

@@ -17,7 +17,8 @@
 struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
 						 const struct cid *cid)
 {
-	struct kubo_walk_options opt = { .tree.root = cid };
+	struct kubo_walk_options opt = { .tree.root = cid,
+					 .data_folder = store_folder(tracker->opt.store) };
 
 	if (tracker->space.blocks.s[0])
 		opt.repository = &tracker->space.repository;
@@ -138,7 +139,7 @@ static void pin_root(struct copy_check *check)
 
 static bool needs_root_pin(const struct copy_check *check)
 {
-	return check->is_framed && partial_can_pin_root(check->cid, &check->result) &&
+	return check->is_framed && !partial_lacks_root(check->cid, &check->result) &&
 	       (check->result.n_bad == 0 ||
 		partial_compare(check->tracker, check->cid, &check->result) & HOLES_FILLED);
 }

@@ -54,10 +54,12 @@ static void ask_if_stalled(struct op *op)
 {
 	const struct tracker_events *events = &op->tracker->opt.events;
 	const int64_t stall_ms = op->holes.was_denied ? NEXT_STALL_MS : STALL_MS;
+	const bool asks =
+	    op->holes.passing == PASSES_DENIED || op->holes.passing == PASSES_DENIED_OR_LATE;
 	struct kubo_walk_state state;
 	struct question *question;
 
-	if (!op->holes.asks || op->holes.question || op->is_obsolete || !walk_of(op) ||
+	if (!asks || op->holes.question || op->is_obsolete || !walk_of(op) ||
 	    !events->ask_for_blocks || clock_mono_ms() < op->holes.answered_ms + stall_ms)
 		return;
 	kubo_walk_state(walk_of(op), &state);

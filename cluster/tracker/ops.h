@@ -123,16 +123,24 @@ struct op_room {
 	uint64_t user_requests;
 };
 
+/* Which missing blocks a fetch passes, beside the known holes. */
+enum op_passing {
+	PASSES_NONE, /* The first one ends the fetch. */
+	/* It passes those that the members deny (mending.h). The version is this peer's own and
+	 * new, so a collection has probably deleted any other, and the log sends that again. */
+	PASSES_DENIED,
+	PASSES_LATE, /* It passes those that do not arrive in time, and asks no member. */
+	PASSES_DENIED_OR_LATE,
+};
+
 /* What an attempt knows and does about holes (partial.h). */
 struct op_holes {
 	/* These fields are set when the operation is created. */
-	bool has_row;         /* The store has holes of the copy. */
-	bool is_partial;      /* They come from a survey. */
-	bool is_only_damaged; /* This peer has had each of them. */
+	enum op_passing passing;
+	bool is_partial; /* The store has a survey of the copy. */
 	bool was_whole;
-	bool is_own;      /* This peer has just written the version. */
-	bool may_pass;    /* A fetch continues around holes. */
-	bool asks;        /* A stalled walk asks the members (mending.h). */
+	/* This peer may never have had some blocks, which a check would take for damage. */
+	bool needs_fetch;
 	struct cid frame; /* Kubo pins this CID in place of the root, unless it is undefined. */
 
 	bool is_walking; /* op.call is a walk. */

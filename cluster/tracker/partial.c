@@ -301,12 +301,6 @@ bool partial_lacks_root(const struct cid *cid, const struct kubo_walk_result *re
 	return result->n_listed > 0 && strcmp(result->listed[0].cid, cid_text(cid).s) == 0;
 }
 
-bool partial_can_pin_root(const struct cid *cid, const struct kubo_walk_result *result)
-{
-	return result->n_bad == 0 ||
-	       !(kubo_pin_root_fetches(cid) || partial_lacks_root(cid, result));
-}
-
 static unsigned compare_holes(const struct store_txn *txn, const struct cid *cid,
 			      const struct kubo_walk_result *result)
 {

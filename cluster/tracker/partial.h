@@ -75,9 +75,6 @@ int partial_add_holes(const struct kubo_walk_result *result, struct block_marks 
 /* Returns whether the root @cid is a bad block of @result. */
 bool partial_lacks_root(const struct cid *cid, const struct kubo_walk_result *result);
 
-/* Returns whether Kubo can pin the root @cid despite the bad blocks of @result. */
-bool partial_can_pin_root(const struct cid *cid, const struct kubo_walk_result *result);
-
 /* How the holes of a copy differ from the stored ones. */
 enum {
 	HOLES_FILLED = 1 << 0, /* A stored hole is none any more. */

@@ -78,11 +78,26 @@ static void finish_without_call(struct tracker *tracker, const struct pin_row *r
 		op_finish(op, want == WANT_SHARDED ? STATUS_SHARDED : STATUS_REMOTE, NULL);
 }
 
+static enum op_passing passing_of(const struct op *op, const struct version_info *version,
+				  bool is_automatic)
+{
+	if (op->holes.is_partial)
+		return is_automatic ? PASSES_LATE : PASSES_DENIED_OR_LATE;
+	if (op->folder == 0 || op->kind != OP_PIN)
+		return PASSES_NONE;
+	if (peerid_equal(&version->author, &op->tracker->opt.self) &&
+	    version->stored <= clock_now_s() + RESEND_S &&
+	    version->stored >= clock_now_s() - RESEND_S)
+		return PASSES_DENIED;
+	return PASSES_DENIED_OR_LATE;
+}
+
 /* Only a retry of a copy whose survey is up to date waits for accepted holes. For an earlier
  * version, that retry must have been requested, and skips the lost ones, since a folder has
  * hundreds of them. */
 static void describe_holes(struct op *op, const struct store_txn *txn,
-			   const struct status_row *status, const struct check_record *record)
+			   const struct version_info *version, const struct status_row *status,
+			   const struct check_record *record)
 {
 	const bool is_version = op->folder != 0, is_automatic = status->status == STATUS_PIN_ERROR;
 	struct tracker *tracker = op->tracker;
@@ -95,13 +110,13 @@ static void describe_holes(struct op *op, const struct store_txn *txn,
 				  (!is_version || record->damaged_ns != 0)));
 	if (tracker->pin.max_depth == PIN_DEPTH_DIRECT)
 		return;
-	holes->has_row = partial_read(txn, &op->cid, &copy);
+	holes->needs_fetch = partial_read(txn, &op->cid, &copy)
+				 ? !partial_is_only_damaged(txn, &op->cid)
+				 : record->is_provisional;
 	holes->is_partial = copy.is_surveyed;
-	holes->is_only_damaged = holes->has_row && partial_is_only_damaged(txn, &op->cid);
+	holes->passing = passing_of(op, version, is_automatic);
 	if (partial_pin(&copy) == &copy.frame)
 		cid_copy(&holes->frame, &copy.frame);
-	holes->may_pass = holes->is_partial || (is_version && op->kind == OP_PIN);
-	holes->asks = holes->may_pass && !(holes->is_partial && is_automatic);
 	if (is_version && (!verified_has_survey(tracker, txn, &copy) || status->attempts == 0 ||
 			   (is_automatic && !op->is_present)))
 		op->check.known_holes = &tracker->partials.accepted;
@@ -125,9 +140,6 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	if (version_is_made(&version))
 		op->folder = hash_short(pin->name.p, pin->name.n) | 1;
 	op->is_of_files = version_is_of_files(&version) || version_has_any_keys(pin);
-	op->holes.is_own = peerid_equal(&version.author, &tracker->opt.self) &&
-			   version.stored <= clock_now_s() + RESEND_S &&
-			   version.stored >= clock_now_s() - RESEND_S;
 	op->is_present = !version_is_earlier(&version);
 	op->proof = verified_proof(tracker, txn, row->serial, pin, status);
 	checks_get(txn, &op->cid, &record);
@@ -135,7 +147,7 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	op->owns_pin = record.is_provisional;
 	op->disk_epoch = sync_failure_epoch();
 	op->attempts = status->attempts;
-	describe_holes(op, txn, status, &record);
+	describe_holes(op, txn, &version, status, &record);
 	return op;
 }
 

@@ -131,15 +131,6 @@ static void find_tree(struct rescue_case *lost, kubo_walk_done done)
 		end_case(lost, r, NULL);
 }
 
-/* A copy that lacks a block prevents the collection, as its pin would have done. */
-static void on_copy(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
-{
-	struct rescue_case *lost = arg;
-
-	if (!end_if_failed(lost, status == -ENOENT ? -EIO : status, e))
-		restore_pin(lost);
-}
-
 /* Makes the copy stop counting, so that an attempt or a scrub checks it. Writer's thread. */
 static int write_loss(struct store_txn *txn, struct store_batch *batch)
 {
@@ -176,16 +167,11 @@ static int write_loss(struct store_txn *txn, struct store_batch *batch)
 static void on_loss_written(struct store_batch *batch, int status)
 {
 	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
-	const bool needs_walk = lost->former == FORMER_PIN_CERTAIN && !lost->is_direct &&
-				kubo_pin_root_fetches(&lost->cid);
 
 	if (status == 0 && lost->changed != 0)
 		results_publish(lost->rescue->tracker, &lost->changed, 1);
-	if (!lost->has_root || lost->rescue->is_stopped ||
-	    (needs_walk && lost->rescue->occasion == RESCUE_IN_ROUND))
+	if (!lost->has_root || lost->rescue->is_stopped)
 		end_case(lost, 0, NULL);
-	else if (needs_walk)
-		find_tree(lost, on_copy);
 	else
 		restore_pin(lost);
 }

@@ -6,9 +6,7 @@
  * A kept CID that Kubo does not pin is one of these cases:
  *   - Kubo has had the copy, and still has its root block, which a collection would have deleted.
  *     The pin is restored as it was, even if the copy is damaged. The copy is first put in doubt
- *     (verified.h), so that it is checked before it counts or becomes a base. If Kubo cannot pin
- *     the CID without reading its tree, only the rescue before a collection restores the pin, and
- *     fails if a block is missing.
+ *     (verified.h), so that it is checked before it counts or becomes a base.
  *   - Kubo has had the copy, and lacks its root, as in a new repository. The copy is marked as
  *     gone until a check has found it whole, so that no fetched part of it gets a pin.
  *   - Kubo may never have had all of it, as with a temporary pin. Only the rescue before a

@@ -102,6 +102,56 @@ is_collected() {
 	has_blocks 1 "$root" "$inner" "$below"
 }
 
+@test "small files that are deleted or truncated delay no automatic collection" {
+	holders_start
+	share photos deleted:one truncated:two other:three
+	root=$(store photos)
+	await_copies "$root"
+	truncate -s 5 "$(blocks file "$(repository 1)" "$(block_at "$root/truncated")")"
+	lose_blocks "$(block_at "$root/deleted")"
+	wait_for 30 has_holes 1 "$root" deleted truncated
+	fill_kubo 93
+	wait_for 30 is_collected
+	[ "$(kubo_on 1 "cat?offline=true&arg=$root/other")" = three ]
+}
+
+@test "a pin with a hole is protected again after Kubo has lost it, whatever its hash function" {
+	local option pin roots=() others=()
+	holders_start
+	for option in --hash=blake3 --hash=blake2b-240 "--inline --inline-limit=127"; do
+		noise "$D/tree${#roots[@]}/leaf" $((1000 + ${#roots[@]}))
+		noise "$D/tree${#roots[@]}/other" 2000
+		# shellcheck disable=SC2086 # several options
+		read -r leaf below root < <(ipfs_on 1 add -rq --cid-version 1 $option --pin=false "$D/tree${#roots[@]}" | xargs)
+		roots+=("$root") others+=("$below")
+		touch "$M/pins/$root.json"
+		await_copies "$root"
+		lose_blocks "$leaf"
+		wait_for 30 has_holes 1 "$root" leaf
+	done
+	wait_for 30 collects 1
+	for pin in $(pins_in_kubo 1); do
+		kubo_on 1 "pin/rm?arg=$pin"
+	done
+	wait_for 30 collects 1
+	has_blocks 1 "${roots[@]}" "${others[@]}"
+}
+
+@test "an ordinary pin that an archive restores with a hole does not stop collections" {
+	timers archive_patience=1s archive_retry=200ms
+	holders_start
+	pin_tree
+	lose_blocks "$inner"
+	wait_for 30 has_holes 1 "$root" inner
+	around=$(archive_folder around)
+	refused "Input/output error" archive_do save "$around"
+	lose_all
+	holders_start
+	refused "Input/output error" archive_do restore "$around"
+	[ -e "$M/pins/$root.json" ]
+	collects 1
+}
+
 @test "automatic collections wait for a block with links until its path is removed, or room runs out" {
 	holders_start
 	share photos first/a:one second/b:two other:three

@@ -31,11 +31,7 @@ blocks_with() {
 	ours_start 1
 	PINFS=$release ours_start 2
 	wait_for 60 are_connected 1 2
-	# The lost block is a leaf of a large file. A handover waits for a block that may have links.
-	share team plan:old
-	printf 'LOST-PHOTO%300000s' '' >"$(mnt 1)/files/team/photo"
-	sync "$(mnt 1)/files/team"
-	wait_for 60 grep "^2/2 $(cat "$(mnt 1)/files/team~stored") " "$(mnt 1)/status/copies"
+	share team photo:LOST-PHOTO plan:old
 
 	stage "the release denies the block by not sending it"
 	rm "$(blocks_with 1 LOST-PHOTO)" "$(blocks_with 2 LOST-PHOTO)"

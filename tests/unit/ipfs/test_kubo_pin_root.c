@@ -9,7 +9,8 @@
 /* These are CIDs of the block "block one". */
 #define CID_V0 "QmafaaxP3mDvjCyntePkP9DacACCTMRk4NLVikXU9yZJpw"
 #define CID_V1 "bafkreifxewo4hitlmtocsbd63qwqc3uxkhcqvy3fryuhadu2ifncs3riqa"
-#define CID_BLAKE2 "bafk2bzacebh4bhwtmdqo2whyk4h3eytuxhycnd3qnqn6s75awguepmllaun3w"
+/* This is the CID of another block. */
+#define CID_BLAKE3 "bafkr4iaaaebagbafaydqqcikbmga2dqpcaireeyuculbogazdinryhi6d4"
 #define PUT_OPTIONS "&mhtype=sha2-256&mhlen=32&allow-big-block=true&pin=true"
 
 #define ANSWER(name, code, text)                                                                   \
@@ -23,14 +24,12 @@ ANSWER(unlocked, 500,
 ANSWER(intact, 200, "block one");
 ANSWER(damaged, 200, "block two");
 ANSWER(stored, 200, "{\"Key\":\"" CID_V1 "\",\"Size\":9}\n");
-ANSWER(added, 200, PINS_A);
 
 static void serve(struct fix *f, const struct http_fake_step *block)
 {
 	http_fake_route(f->fake, "/api/v0/pin/update", unlocked);
 	http_fake_route(f->fake, "/api/v0/block/get", block);
-	http_fake_route(f->fake, "/api/v0/block/put", stored);
-	fix_serve(f, "/api/v0/pin/add", added);
+	fix_serve(f, "/api/v0/block/put", stored);
 }
 
 static void start(struct got *g, const char *text)
@@ -55,14 +54,15 @@ TEST_WITH(a_root_is_pinned_with_the_version_and_codec_of_its_cid, fix_setup, fix
 	wants_request(f, "block/put?cid-codec=85" PUT_OPTIONS);
 }
 
-TEST_WITH(a_root_with_another_hash_function_is_pinned_by_pin_add, fix_setup, fix_teardown)
+TEST_WITH(a_root_that_only_kubo_can_hash_is_not_pinned_if_it_is_damaged, fix_setup, fix_teardown)
 {
 	struct got g = { .f = *state };
 
 	serve(g.f, intact);
-	start(&g, CID_BLAKE2);
-	wants_ok(&g);
-	wants_request(g.f, "pin/add?arg=" CID_BLAKE2 "&recursive=true&progress=true&offline=true");
+	start(&g, CID_BLAKE3);
+	fix_wait(g.f, &g.done);
+	assert_int_equal(-EBADMSG, g.status);
+	wants_request(g.f, "block/put?cid-codec=85&mhtype=blake3&mhlen=32&allow-big-block=true");
 }
 
 TEST_WITH(a_damaged_root_is_not_pinned, fix_setup, fix_teardown)
