@@ -53,6 +53,20 @@ static void on_command(void *arg, const struct kubo_command *command)
 		note_unpinned(tracker, command->argument);
 }
 
+/* Returns whether Kubo's pin of @cid protects a copy for which no status says `pinned`: a partial
+ * one, whose pin may be its frame, or one that has left the pinset. */
+static bool needs_rescue(const struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+	unsigned reasons;
+
+	while (tracker->partials.n_copies > 0 && holes_next_copy(txn, &copy.cid, &copy) == 0)
+		if (cid_equal(partial_pin(&copy), cid))
+			return copy.is_surveyed || copy.has_root_pin;
+	reasons = keep_stored_reasons(tracker, txn, cid);
+	return (reasons & KEEP_AS_COPY) && !(reasons & KEEP_FOR_PINSET) && !partial_read(txn, cid, &copy);
+}
+
 /* Compares unpinned CIDs with Kubo if they should be pinned, here or as handover copies. If Kubo
  * may have pinned a CID before, and that is not saved yet, the CID stays for the next answer. */
 static void check_unpinned(struct tracker *tracker)
@@ -62,11 +76,13 @@ static void check_unpinned(struct tracker *tracker)
 	struct store_txn *txn;
 	struct pin_row row;
 	unsigned n = watch->n_unpinned;
+	bool has_lost_pin = false;
 
 	if (n == 0 || store_read(tracker->opt.store, &txn) < 0)
 		return;
 	watch->n_unpinned = 0;
 	for (unsigned i = 0; i < n; i++) {
+		has_lost_pin = has_lost_pin || needs_rescue(tracker, txn, &watch->unpinned[i]);
 		if (pinset_find(txn, &watch->unpinned[i], &row) < 0 ||
 		    status_get(txn, row.serial, &status) < 0)
 			continue;
@@ -80,6 +96,8 @@ static void check_unpinned(struct tracker *tracker)
 			queue_check_handover(tracker, txn, &row, &status);
 	}
 	store_read_end(txn);
+	if (has_lost_pin)
+		round_request(tracker);
 }
 
 /* Numbers that restart again and again come from several Kubo nodes behind one address. */

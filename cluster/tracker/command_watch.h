@@ -5,7 +5,7 @@
  * functions on the loop's thread.
  *
  *   - If a command has unpinned a CID that should be pinned here, the tracker checks whether Kubo
- *     still has that pin.
+ *     still has that pin. For a frame, a partial copy or the history, a round does that.
  *   - If Kubo has received more commands since the previous poll than it still lists, one of the
  *     unlisted commands may have been an unpin. The tracker then schedules a round, which compares
  *     all pins with Kubo. No round is needed if all new commands were this peer's own calls.
