@@ -160,7 +160,8 @@ void repo_space_problems(struct tracker *tracker, struct problems *problems)
 	since_ms = gc->since_ms;
 	if (gc->failure.code != 0) {
 		problems_add(problems, PROBLEM_COLLECTION_FAILED,
-			     fact_error("error", gc->failure.msg));
+			     fact_error("error", gc->failure.msg),
+ fact_flag("unpin_disable", tracker_unpin_refusal(tracker) && atomic_load(&gc->has_met_hole)));
 		problems_set_period(problems, gc->tried_ms, gc->tried_ms);
 	}
 	pthread_mutex_unlock(&tracker->lock);
@@ -192,6 +193,8 @@ static void note_gc_end(struct tracker *tracker)
 	space->state.took_ms = space->state.collected_ms - space->gc.began_ms;
 	pthread_mutex_unlock(&tracker->lock);
 	publish_collecting(tracker);
+	if (space->gc.n_repeats == 0)
+		space->gc.first_ended_ms = clock_mono_ms();
 	space->was_wanted = false;
 	if (space->state.guarded)
 		await_size(tracker);
@@ -217,6 +220,19 @@ static bool remember_hole(struct block_marks *known, const char *error)
 	return !block_marks_get(known, &key) && block_marks_add(known, &key, 1) == 0;
 }
 
+static void note_gc_error(struct tracker *tracker, const char *error)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!strstr(error, KUBO_GC_HOLE))
+		return;
+	gc->has_met_hole = true;
+	if (gc->knows_all_holes)
+		gc->has_new_hole |= remember_hole(&gc->met_holes, error);
+	if (tracker->space.state.guarded)
+		gc->suspects_leftovers |= remember_hole(&gc->searched_holes, error);
+}
+
 static void on_gc_entry(void *arg, const char *key, const char *error)
 {
 	struct tracker *tracker = arg;
@@ -229,10 +245,8 @@ static void on_gc_entry(void *arg, const char *key, const char *error)
 	if (error && space->gc.failure.code == 0)
 		err_set(&space->gc.failure, -EREMOTEIO, "%s", error);
 	pthread_mutex_unlock(&tracker->lock);
-	if (error && space->gc.knows_all_holes && strstr(error, KUBO_GC_HOLE))
-		space->gc.has_new_hole |= remember_hole(&space->gc.met_holes, error);
-	if (error && space->state.guarded && strstr(error, KUBO_GC_HOLE))
-		space->gc.suspects_leftovers |= remember_hole(&space->gc.searched_holes, error);
+	if (error)
+		note_gc_error(tracker, error);
 	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
 		watch->each(watch, key, error);
 }
@@ -346,6 +360,7 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 static void on_framed(struct tracker *tracker, int status, const struct err *e)
 {
 	tracker->space.gc.knows_all_holes = tracker->frames.is_complete;
+	tracker->space.gc.has_met_hole = status < 0 && status != -ECANCELED;
 	on_protected(tracker, status, e);
 }
 
@@ -401,11 +416,18 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
 	space->gc.is_running = true;
+	space->gc.has_met_hole = false;
+	space->gc.n_repeats = 0;
 	space->gc.occasion = occasion;
 	space->gc.urgency = urgency_of(tracker, occasion);
 	note_gc_start(tracker);
 	start_rescue(tracker);
 	return 0;
+}
+
+int repo_space_collect(struct tracker *tracker)
+{
+	return start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
 }
 
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
@@ -468,7 +490,7 @@ static void collect_if_due(struct tracker *tracker, const struct room *room, boo
 		return;
 	log_info("Kubo has %lld MB left for pins: collecting garbage",
 		 room_megabytes(room_for_pins(room)));
-	start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
+	repo_space_collect(tracker);
 }
 
 /* ---- pins that did not fit ---- */

@@ -67,6 +67,9 @@ struct repo_gc {
 	struct block_marks searched_holes;
 	bool suspects_leftovers;
 	bool has_new_hole;     /* One of these is new. The scrub resets this when it begins. */
+	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */
+	unsigned n_repeats; /* How often that collection has been repeated (gc_repeat.h). */
+	int64_t first_ended_ms; /* The monotonic time at which its first try ended. */
 	uint64_t kubo_changes; /* kubo_monitor.n_changes at the start of the rescue */
 	int64_t began_ms;      /* The monotonic time at which the last collection began. */
 	uint64_t n_ended;      /* The number of collections that have ended. */
@@ -159,6 +162,9 @@ void repo_space_note_size(struct tracker *tracker);
 /* Measures the disk, and then stops pins, collects garbage or retries pins as needed. Call it each
  * second; the module's timer calls it more often while space is being consumed. */
 void repo_space_enforce(struct tracker *tracker);
+
+/* Starts an automatic collection. Returns 0 or an error of tracker_check_gc. */
+int repo_space_collect(struct tracker *tracker);
 
 /* Returns whether pins have to wait until Kubo has reported the size of its repository. */
 bool repo_space_is_unknown(const struct tracker *tracker);

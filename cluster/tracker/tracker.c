@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/tracker/gc_repeat.h"
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
@@ -63,6 +64,7 @@ void tracker_tick(struct tracker *tracker)
 	mending_tick(tracker);
 	recheck_tick(tracker);
 	scrub_tick(tracker);
+	gc_repeat_tick(tracker);
 	queue_tick(tracker);
 	if (is_working(tracker))
 		pace_note_work(tracker->opt.pace);

@@ -28,6 +28,7 @@
  *   queue.c          chooses the next operations, and queues retries
  *   mending.c        asks the members for holes, and retries partial copies
  *   leftovers.c      checks the copies that a reset has left, if a collection fails
+ *   gc_repeat.c      repeats a collection that a hole has stopped
  *   disk_check.c     heals single blocks, and finds out when a failed sync is over
  *   command_watch.c  notices pins that other programs remove from Kubo
  *   tracker.c        starts and closes these parts, and passes events to them

@@ -217,7 +217,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_COLLECTION_FAILED] = {
 		"collection_failed", SEVERITY_WARNING,
-		"the last garbage collection has failed, so space was not freed: {error}",
+		"the last garbage collection has failed, so space was not freed: {error}"
+		"{if unpin_disable}. With unpin_disable, a copy that lacks a block keeps its pin, "
+		"which stops every collection. Bring the block back, or start pinfs without that "
+		"setting, which also carries out all refused unpins{end}",
 		{ { NULL, "end this report: {command}", DISMISSES("collection_failed") },
 		  { "; ",
 		    "wait for the scrub, if ipfs/scrub shows one. If pinfs has not created Kubo's "

@@ -1,5 +1,8 @@
 /* Scenarios in which a copy with a hole has to stay protected, while collections go on. */
+#include <stdio.h>
+
 #include "tests/sim/world/copies.h"
+#include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
@@ -242,13 +245,15 @@ static void a_power_failure_while_a_frame_is_pinned_loses_nothing(void)
 	expect_block(&trip.in_subfolder, true);
 }
 
-static void a_collection_that_meets_an_unknown_hole_starts_a_scrub(void)
+static void a_collection_that_meets_an_unknown_hole_is_repeated_after_a_scrub(void)
 {
 	const struct trip trip = store_a_trip();
+	const struct cid garbage = store_garbage();
 
 	destroy_block(&trip.film_leaf);
 	collect_through_peer(alice);
 	wait_for(2 * MINUTE);
+	expect_block(&garbage, false);
 	expect_copies(0, alice, &trip.film_leaf, 0);
 	expect_collection_to_work(&trip);
 }
@@ -305,6 +310,67 @@ static void a_damaged_frame_that_a_reset_has_left_is_made_again(void)
 	expect_block(&trip.in_subfolder, true);
 }
 
+static void a_lost_small_file_delays_no_collection(void)
+{
+	const struct trip trip = store_a_trip();
+	struct cid garbage;
+
+	lose(&trip.in_subfolder);
+	garbage = approach_the_limit();
+	expect_block(&garbage, false);
+	expect_block(&trip.plan, true);
+}
+
+static void a_repeated_collection_waits_for_a_subfolder_that_the_first_one_has_missed(void)
+{
+	const struct trip trip = store_a_trip();
+	const struct cid garbage = store_garbage();
+
+	destroy_block(&trip.subfolder);
+	collect_through_peer(alice);
+	wait_for(10 * MINUTE);
+	return_block(alice, &trip.subfolder);
+	wait_for(10 * MINUTE);
+	expect_block(&trip.in_subfolder, true);
+	expect_block(&garbage, false);
+}
+
+/* Removes each pin of alice as `ipfs pin rm` does, and collects garbage a little later. */
+static void unpin_in_kubo_and_collect(void)
+{
+	list_each_entry_safe (struct node_pin, pin, &node_of(alice)->repository.pins, item) {
+		struct command *command;
+		char url[256];
+
+		snprintf(url, sizeof(url), "http://kubo/api/v0/pin/rm?arg=%.200s", cid_text(&pin->cid).s);
+		command = command_begin(node_of(alice), url);
+		need(command_step(command) == COMMAND_DONE && !command->has_failed);
+		command_end(command);
+	}
+	wait_for(15 * SECOND);
+	collect_garbage(alice);
+}
+
+static void a_frame_that_a_user_unpins_in_kubo_is_replaced_within_seconds(void)
+{
+	const struct trip trip = store_a_trip();
+
+	lose(&trip.film_leaf);
+	wait_for(HOUR);
+	unpin_in_kubo_and_collect();
+	expect_block(&trip.in_subfolder, true);
+}
+
+static void a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within_seconds(void)
+{
+	const struct trip trip = store_a_trip();
+
+	unpin_all(alice);
+	settle();
+	unpin_in_kubo_and_collect();
+	expect_block(&trip.in_subfolder, true);
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -316,10 +382,14 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_version_that_only_a_record_keeps_is_healed_too),
 	SCENARIO(a_frame_that_is_damaged_or_has_lost_its_pin_is_made_again),
 	SCENARIO(a_power_failure_while_a_frame_is_pinned_loses_nothing),
-	SCENARIO(a_collection_that_meets_an_unknown_hole_starts_a_scrub),
+	SCENARIO(a_collection_that_meets_an_unknown_hole_is_repeated_after_a_scrub),
 	SCENARIO(in_raft_mode_too_a_power_failure_leaves_no_unknown_frame),
 	SCENARIO(a_version_with_a_lost_file_does_not_keep_the_one_before_for_ever),
 	SCENARIO(holes_in_a_version_that_a_reset_has_left_do_not_stop_collections),
 	SCENARIO(a_damaged_frame_that_a_reset_has_left_is_made_again),
+	SCENARIO(a_lost_small_file_delays_no_collection),
+	SCENARIO(a_repeated_collection_waits_for_a_subfolder_that_the_first_one_has_missed),
+	SCENARIO(a_frame_that_a_user_unpins_in_kubo_is_replaced_within_seconds),
+	SCENARIO(a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within_seconds),
 	{ NULL },
 };

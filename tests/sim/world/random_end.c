@@ -16,6 +16,7 @@
 #include "types/cid_block.h"
 
 #define WEEK_ONE_IN 4 /* One of so many runs looks back on the sixth day. */
+#define COLLECTION_MINUTES 5
 #define SYNC_TIME_MAX (5 * MINUTE)
 
 static bool is_holder(const struct machine *machine)
@@ -65,13 +66,12 @@ static void look_back_after_six_days(void)
 	keeping_check();
 }
 
-/* Returns whether a pin that a reset has left lacks a block. In a repository that pinfs has not
- * created, the user removes such pins. */
-static bool look_at_leftovers(struct machine *machine)
+/* In a repository that pinfs has not created, the user removes the pins that a reset has left, if
+ * they lack a block. */
+static void remove_broken_leftovers(struct machine *machine)
 {
 	struct node *node = node_of(machine);
 	struct buf broken = BUF_INIT(0);
-	bool has_any = false;
 
 	list_each_entry (const struct node_pin, pin, &node->repository.pins, item)
 		if (!node_walk(node, &pin->cid, pin->is_recursive, NULL, NULL))
@@ -83,40 +83,26 @@ static bool look_at_leftovers(struct machine *machine)
 		    !(copies_is_left_by_reset(machine, pinned) ||
 		      copies_is_left_by_reset(machine, &root)))
 			continue;
-		has_any = true;
-		if (node->is_rpc_only && node_find_pin(node, pinned))
+		if (node_find_pin(node, pinned))
 			node_unpin(node_find_pin(node, pinned));
 	}
 	buf_deinit(&broken);
-	return has_any;
-}
-
-/* Returns whether pinfs has refused a collection to protect content that is just returning. */
-static bool is_healing(struct machine *machine)
-{
-	static struct buf problems;
-
-	files_check_health(machine, &problems);
-	return strstr((const char *)problems.data, "has returned, and is not checked yet") != NULL;
 }
 
 static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
 	static struct buf problems;
-	const size_t n_versions = losses_count_versions();
 	struct cid garbage;
 
 	cid_of_block(CODEC_RAW, text, sizeof(text), &garbage);
 	need(node_store(node_of(machine), &garbage, text, sizeof(text)));
 	wait_for(MILLISECOND);
+	if (node_of(machine)->is_rpc_only)
+		remove_broken_leftovers(machine);
 	collect_through_peer(machine);
-	if (node_block(node_of(machine), &garbage) &&
-	    (look_at_leftovers(machine) || is_healing(machine) ||
-	     losses_has_hole_since(n_versions))) {
-		wait_for(5 * MINUTE);
-		collect_through_peer(machine);
-	}
+	for (int i = 0; i < COLLECTION_MINUTES && node_block(node_of(machine), &garbage); i++)
+		wait_for(MINUTE);
 	files_check_health(machine, &problems);
 	if (node_block(node_of(machine), &garbage))
 		wrong("the collection of %s frees nothing:\n%s", machine->name,
