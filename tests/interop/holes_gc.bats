@@ -81,6 +81,22 @@ is_collected() {
 	has_blocks 1 "$leaf" "$below"
 }
 
+@test "with unpin_disable, a copy with a hole keeps its pin, and the report says how to collect" {
+	config_set "$(cfg 1)" '.ipfs_connector.ipfshttp.unpin_disable = true'
+	holders_start
+	pin_tree
+	lose_blocks "$inner"
+	wait_for 30 has_holes 1 "$root" inner
+	fails collects 1
+	[ "$(pins_in_kubo 1)" = "$root" ]
+	wait_for 30 grep "With unpin_disable.*start pinfs without that setting" "$M/health/problems"
+	pinfs_stop "$M"
+	config_set "$(cfg 1)" '.ipfs_connector.ipfshttp.unpin_disable = false'
+	holders_start
+	wait_for 30 collects 1
+	has_blocks 1 "$root" "$leaf"
+}
+
 @test "a missing leaf delays no automatic collection, and a block with links does until it heals" {
 	holders_start
 	pin_tree

@@ -263,21 +263,6 @@ bool losses_had_hole(void)
 	return false;
 }
 
-size_t losses_count_versions(void)
-{
-	return versions.len / sizeof(struct cid);
-}
-
-bool losses_has_hole_since(size_t n_versions)
-{
-	const struct cid *roots = (const void *)versions.data;
-
-	for (size_t i = n_versions; i < losses_count_versions(); i++)
-		if (losses_has_hole(&roots[i]))
-			return true;
-	return false;
-}
-
 /* ---- what is behind a hole ---- */
 
 /* Returns whether the run has destroyed the block of @folder after each holder of @file had it. No

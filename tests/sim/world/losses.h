@@ -40,12 +40,6 @@ enum head_holes losses_look_at_heads(void);
 /* Returns whether any version that a peer has known lacks a block, because of such a step. */
 bool losses_had_hole(void);
 
-/* Returns the number of versions that the run has made. */
-size_t losses_count_versions(void);
-
-/* Returns whether a version after the first @n_versions has a hole. */
-bool losses_has_hole_since(size_t n_versions);
-
 /* Returns whether a holder has had the file of @write. */
 bool losses_was_held(int write);
 
