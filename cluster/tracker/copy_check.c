@@ -225,9 +225,10 @@ static int start_walk(struct copy_check *check)
 	opt.tree.resume = &check->resume;
 	opt.tree.gives_all_paths = true;
 	opt.holes = &check->holes;
-	opt.expects_holes = check->expects_holes;
 	if (check->n_walks++ == 0 && check->known_holes)
 		block_marks_copy(&check->holes, check->known_holes);
+	/* A hole that was cut from a list is no new damage. */
+	opt.expects_holes = check->expects_holes || check->holes.n >= HOLES_MAX;
 	check->n_fetched = 0;
 	if (check->result.has_marks) { /* Only the marked blocks are read again. */
 		opt.tree.base = check->cid;
