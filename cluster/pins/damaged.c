@@ -117,6 +117,19 @@ int damaged_each_heard(const struct store_txn *txn,
 	return r;
 }
 
+bool damaged_has_pin(const struct store_txn *txn, const struct cid *cid)
+{
+	struct bulletin_copy heard;
+	struct partial_copy copy;
+
+	if (holes_get_copy(txn, cid, &copy) == 0)
+		return role_of(txn, &copy) != DAMAGED_UNUSED;
+	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &heard);)
+		if (cid_equal(&heard.cid, cid))
+			return true;
+	return false;
+}
+
 /* ---- lines ---- */
 
 struct lines {

@@ -33,6 +33,9 @@ int damaged_each_heard(const struct store_txn *txn,
 				   struct hole_list holes),
 		       void *arg);
 
+/* Returns whether the pin @cid has holes in this peer's copy, or else by hearsay. */
+bool damaged_has_pin(const struct store_txn *txn, const struct cid *cid);
+
 /* Returns whether the pin @serial is a version with a partial copy, which losses.h reports. */
 bool damaged_is_version(const struct store_txn *txn, uint64_t serial);
 

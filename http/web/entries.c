@@ -6,6 +6,7 @@
 
 #include "cluster/context/options.h"
 #include "cluster/members/members_json.h"
+#include "cluster/pins/damaged.h"
 #include "cluster/safety/complete.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
@@ -78,7 +79,7 @@ json_t *files_describe(struct job *job, const struct client_entry *entry)
 	if (entry->is_guess)
 		json_object_set_new(object, "unavailable", json_true());
 	if (entry->has_hole)
-		json_object_set_new(object, "missing", json_true());
+		json_object_set_new(object, "incomplete", json_true());
 	if (S_ISREG(entry->mode) && !(entry->is_guess && entry->size == KUBO_BLOCK_MAX))
 		json_object_set_new(object, "size", json_integer((json_int_t)entry->size));
 	if (S_ISLNK(entry->mode) && client_readlink(client, entry, &target) == 0)
@@ -145,6 +146,18 @@ static void add_storing(json_t *object, const struct client_top *top)
 		json_object_set_new(object, "failure", shown_text(top->failure.msg));
 }
 
+static bool lacks_files(struct job *job, const struct cid *pin)
+{
+	struct store_txn *txn;
+	bool lacks;
+
+	if (store_read(cluster_store(job->cluster), &txn) < 0)
+		return false;
+	lacks = damaged_has_pin(txn, pin);
+	store_read_end(txn);
+	return lacks;
+}
+
 static int describe_top(struct job *job, const char *name, const struct client_entry *entry,
 			json_t *object, struct tops *tops)
 {
@@ -159,6 +172,8 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 	if (!cid_defined(&top.pin) || files_read_version(job, &top.pin, &version) < 0)
 		return 0;
 	files_set_version(object, &version);
+	if (lacks_files(job, &top.pin))
+		json_object_set_new(object, "incomplete", json_true());
 	json_object_set_new(object, "replication",
 			    json_pack("[ii]", version.replication_min, version.replication_max));
 	size = version.info.size;

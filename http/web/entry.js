@@ -14,10 +14,19 @@ import { copies, size } from './words.js';
 const STORING = { failed: ['bad', 'not stored'], open: ['wait', 'being written'], copying: ['wait', 'being copied'], pending: ['wait', 'being stored'] };
 const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
 
+/** The colour and the words for an entry that lacks content. An incomplete one may only be waiting for an upload. */
+function lackOf({ missing, unavailable, incomplete, type }) {
+	if (missing)
+		return ['bad', 'missing'];
+	if (incomplete)
+		return ['wait', type === 'folder' ? 'lacks files' : 'incomplete'];
+	return unavailable ? ['wait', 'not here yet'] : undefined;
+}
+
 /** Whether a name directly in files/ is stored in the cluster. */
 export function storingState(entry) {
-	const { unstored, storing, unavailable, missing } = entry;
-	const [kind, text] = STORING[storing] ?? (missing ? ['bad', 'missing'] : unavailable ? ['wait', 'not here yet'] : ['good', 'stored']);
+	const { unstored, storing } = entry;
+	const [kind, text] = STORING[storing] ?? lackOf(entry) ?? ['good', 'stored'];
 
 	return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
 }
@@ -27,11 +36,13 @@ export function copiesOf(entry, suffix = '') {
 	return entry.copies && copies(entry) ? element('span', { class: entry.too_few && !entry.unstored ? 'bad' : null }, copies(entry), suffix) : '';
 }
 
-function noteOf(name, { type, target, readable, unavailable, missing }, isTop) {
+function noteOf(name, entry, isTop) {
+	const { type, target, readable } = entry;
+
 	if (type === 'link')
 		return `link to ${shown(target ?? '')}`;
-	if (unavailable || missing)
-		return isTop ? '' : missing ? 'missing; see the overview' : 'not here yet';
+	if (lackOf(entry))
+		return isTop ? '' : lackOf(entry)[1];
 	if (!readable)
 		return 'no permission';
 	return CONFLICT_COPY.test(name) ? 'conflict copy' : '';

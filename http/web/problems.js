@@ -100,9 +100,14 @@ function nodeOf(part, index) {
 	return 'error' in part ? simplified(part.error) : part.text;
 }
 
+/** Turns what the peer's own words have in backticks into code. Names and paths are no strings, so they stay. */
+function withCode(parts) {
+	return parts.flatMap((part) => typeof part === 'string' ? part.split(/`([^`]+)`/).map((text, i) => i % 2 ? { code: text } : text) : part).filter(Boolean);
+}
+
 /** A command at the end gets no full stop, which could be copied with it. */
 function sentence(parts) {
-	const nodes = parts.map(nodeOf);
+	const nodes = withCode(parts).map(nodeOf);
 	const last = nodes.at(-1);
 	const whole = element('span', {}, nodes, typeof last === 'string' && !last.endsWith('.') && '.');
 
@@ -135,7 +140,7 @@ function rank({ kind, effect }) {
 function itemOf(problem) {
 	const { kind, text, facts, remedies } = problem;
 	const controls = [...remedies].sort((a, b) => rank(a) - rank(b)).map((remedy) => controlOf(remedy, problem)).filter(Boolean);
-	const needsShell = remedies.some((remedy) => remedy.text.some((part) => part.code));
+	const needsShell = remedies.some((remedy) => withCode(remedy.text).some((part) => part.code));
 
 	// The facts are in an attribute, so that update() replaces buttons whose facts have changed.
 	return element('li', { 'data-kind': kind, 'data-facts': JSON.stringify(facts) }, sentence(text), remedies.map(wordsOf),

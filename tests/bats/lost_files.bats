@@ -119,12 +119,13 @@ problems_are() {
 		wait docs/tax2/film
 		wait The other files of docs are on 1 machine
 		wait archive/heal
+		wait Commands are for a terminal
 		shots missing-overview
 		open files
-		wait link docs
+		wait lacks files
 		shots missing-top
 		click link docs
-		wait missing; see the overview
+		wait incomplete
 		shots missing-files
 	EOF
 }

@@ -85,7 +85,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"this peer waits for {peers}{end}{if machines}. The other files of {name} are on "
 		"{machines} {machines|machine|machines}, although copies with missing files do not "
 		"count{end}",
-		{ { ". ", "status/damaged has all paths", .unless = "cut" },
+		{ { ". ", "status/damaged has all paths", .unless = "cut",
+		    .page = "`cat status/damaged` lists all paths" },
 		  { ". ",
 		    "Further files are missing, and status/damaged lists them when these are back or "
 		    "removed. Until it lists all, sync and merges of {name} wait",
@@ -102,7 +103,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
 		    "`cp -a` if you have a backup. If a folder still lists files, move them out first",
 		    .command = "rm -r {path:word}", .when = "path",
-		    .page = "otherwise delete what is missing in \"Files\", and upload it again if "
+		    .page = "otherwise delete these entries in \"Files\", and upload them again if "
 			    "you have a backup. If a folder still lists files, move them out first",
 		    DESTROYS("removes that file or folder on all machines") } },
 	},
