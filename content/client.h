@@ -64,8 +64,8 @@ enum client_wait {
 	 * and the entry is directly in files/, the lookup normally returns a guess within about a
 	 * second. For other entries, it may instead wait up to 15 seconds and fail. */
 	CLIENT_GUESS,
-	/* Do the same, and also accept an entry whose first block is a hole, as a file. This is for
-	 * removing, renaming or replacing it. */
+	/* Wait as for CLIENT_GUESS, but return an entry whose first block is a hole as a file. This
+	 * is for removing, renaming or replacing the entry. */
 	CLIENT_NAME,
 	CLIENT_SOON, /* Wait for about a second, and then fail. */
 	/* Wait for up to 15 seconds, as open(2) does in the mount, and then fail. */

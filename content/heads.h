@@ -42,7 +42,7 @@ int heads_find_removed(struct content *content, const char *shown, struct versio
 int heads_list_successors(struct content *content, const struct version_vector *version,
 			  struct buf *ret);
 
-/* Does the same for all present versions that are related to @version. */
+/* Works like heads_list_successors for all present versions that are related to @version. */
 int heads_list_relatives(struct content *content, const struct version_vector *version,
 			 struct buf *ret);
 

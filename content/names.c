@@ -354,7 +354,8 @@ static int find_present(struct content *content, const struct store_txn *txn, co
 	struct cached_name *cached =
 	    &content->names.cached[hash_short(name, strlen(name)) % NAMES_CACHED];
 	const struct store_info *info = store_info(txn);
-	/* A lost root changes which head has the name. The two kinds of revision never coincide. */
+	/* A lost root changes which head has the name, so with holes, each commit invalidates the
+	 * cache. The complement keeps the two kinds of revision apart. */
 	const uint64_t revision =
 	    atomic_load(&content->blocks.has_no_holes) ? info->revision : ~holes_revision(txn);
 	int r;

@@ -20,7 +20,6 @@
 #include "content/upload.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
-#include "store/bulk.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -68,8 +67,8 @@ static enum block_fate ask_for_block(void *arg, const struct cid *cid)
 }
 
 /* Gets a block from Kubo for an attempt. Returns -EIO, without the usual timeout, for an accepted
- * hole and for a block that no reachable member has. But after a failure, the next attempt gives
- * the nodes outside the cluster their time. */
+ * hole and for a block that no reachable member has. But an attempt that follows a failure waits
+ * once for the whole timeout, so that a node outside the cluster can send the block. */
 static int fetch_block(struct publisher *publisher, const struct cid *cid, struct buf *ret)
 {
 	const struct content_cluster *cluster = &publisher->content->cluster;
@@ -569,7 +568,7 @@ static void attempt(struct publisher *publisher, struct change *change)
 	}
 	if (publisher->cached > 0 && !content->stopping)
 		content_wake(content); /* Start the timer that evicts the cached blocks. */
-	/* If this is not possible, the next version gives the folder its old name again. */
+	/* If the relabeling fails, the next version gives the folder its old name again. */
 	if (*publisher->new_name && !change_find(&content->overlay, publisher->new_name))
 		overlay_relabel(&content->overlay, change->name, publisher->new_name);
 	*publisher->new_name = '\0';

@@ -157,6 +157,3 @@ int bulk_progress_set(struct store_txn *txn, const struct bulk_progress *progres
 
 /* Deletes the progress record of an import, if there is one. Returns 0 or -errno. */
 int bulk_progress_clear(struct store_txn *txn);
-
-/* Returns the generation that the last store_clean has begun, or 0. Any thread may call it. */
-uint64_t store_reset_generation(const struct store_txn *txn);

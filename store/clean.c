@@ -11,8 +11,8 @@
 #define META_RESET "reset_generation"
 #define MARKED_UNPINS_MAX 4096 /* A reset has to stay quick, and to work on a nearly full disk. */
 
-/* A version that no other peer has gets a record, by which it is reported and can be brought back.
- */
+/* Gives a record to each version that no other peer has, so that it is reported after the reset,
+ * and can be restored. */
 static int record_unshared(struct store_txn *txn)
 {
 	struct note_place place = { 0 };
@@ -26,8 +26,8 @@ static int record_unshared(struct store_txn *txn)
 	return r;
 }
 
-/* Kubo keeps the pins whose unpin is dropped, and that of an interrupted upload can lack blocks. A
- * check record marks them as this peer's own, so that they can get a frame. */
+/* A reset empties the unpin queue, so these pins stay in Kubo. The pin of an interrupted upload can
+ * lack blocks. A check record marks each pin as this peer's own, so that it can get a frame. */
 static int mark_pending_unpins(struct store_txn *txn)
 {
 	static const struct check_record doubted = { .is_doubted = true };

@@ -40,9 +40,9 @@ static struct block_key key_of_entry(uint64_t entry)
 
 struct bulletin hearsay_get(const struct store_txn *txn)
 {
-	MDB_val key = val_of(KEY, strlen(KEY)), val;
+	MDB_val val;
 
-	if (mdb_get(txn->txn, txn->store->meta, &key, &val) != 0)
+	if (meta_get(txn, KEY, &val) < 0)
 		return (struct bulletin){ .len = 0 };
 	return (struct bulletin){ val.mv_data, val.mv_size };
 }
@@ -67,11 +67,6 @@ static int delete_rows(struct store_txn *txn)
 	return r == -ENOENT ? 0 : r;
 }
 
-static int put_row(struct store_txn *txn, MDB_val key, MDB_val val)
-{
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
-}
-
 int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 {
 	struct bulletin_copy copy;
@@ -79,7 +74,7 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 	int r = delete_rows(txn);
 
 	if (r == 0 && bulletin.len > 0)
-		r = put_row(txn, val_of(KEY, strlen(KEY)), val_of(bulletin.data, bulletin.len));
+		r = meta_put(txn, KEY, bulletin.data, bulletin.len);
 	while (r == 0 && bulletin_next_copy(&bulletin, &copy))
 		while (r == 0 && bulletin_next_hole(&copy.holes, &hole)) {
 			const struct heard_row row = { hole.was_present, hole.is_accepted,
@@ -87,9 +82,9 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 			const struct block_key key = key_of(&hole.cid);
 			const struct block_key entry = key_of_entry(hole.entry);
 
-			r = put_row(txn, val_of(&key, sizeof(key)), val_of(&row, sizeof(row)));
+			r = meta_put_row(txn, val_of(&key, sizeof(key)), val_of(&row, sizeof(row)));
 			if (r == 0)
-				r = put_row(txn, val_of(&entry, sizeof(entry)), val_of("", 0));
+				r = meta_put_row(txn, val_of(&entry, sizeof(entry)), val_of("", 0));
 		}
 	return r;
 }
@@ -101,8 +96,7 @@ int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, stru
 	const int r = holes_find(txn, block, ret);
 	const struct heard_row *row;
 
-	if (r != -ENOENT || mdb_get(txn->txn, txn->store->meta, &key, &val) != 0 ||
-	    val.mv_size < sizeof(*row))
+	if (r != -ENOENT || meta_get_row(txn, key, &val) < 0 || val.mv_size < sizeof(*row))
 		return r;
 	row = val.mv_data;
 	ret->was_present = row->was_present;

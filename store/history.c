@@ -179,9 +179,8 @@ int history_read_vector(const struct store_txn *txn, const char *folder,
 bool history_is_usable(const struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
-	struct pin_row row;
 
-	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0)
+	if (status_find(txn, cid, &status) < 0)
 		return false;
 	return status.status == STATUS_PINNED ||
 	       (status.status != STATUS_REMOTE && status.was_pinned && holes_is_usable(txn, cid));

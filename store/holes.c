@@ -8,7 +8,6 @@
 #include "store/internal.h"
 #include "store/pinset.h"
 #include "store/status.h"
-#include "types/cid_set.h"
 #include "types/hash.h"
 #include "util/clock.h"
 
@@ -69,10 +68,9 @@ static struct row_key key_of(enum row_kind kind, const struct cid *cid)
 static int get_row(const struct store_txn *txn, enum row_kind kind, const struct cid *cid,
 		   MDB_val *ret)
 {
-	const struct row_key bytes = key_of(kind, cid);
-	MDB_val key = val_of(&bytes, sizeof(bytes));
+	const struct row_key key = key_of(kind, cid);
 
-	return lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, ret));
+	return meta_get_row(txn, val_of(&key, sizeof(key)), ret);
 }
 
 /* An empty value deletes the row. An equal value dirties no page. */
@@ -80,15 +78,14 @@ static int set_row(struct store_txn *txn, enum row_kind kind, const struct cid *
 		   const void *data, size_t n)
 {
 	const struct row_key bytes = key_of(kind, cid);
-	MDB_val key = val_of(&bytes, sizeof(bytes)), val = val_of(data, n), old;
-	const int r = get_row(txn, kind, cid, &old);
+	MDB_val key = val_of(&bytes, sizeof(bytes)), old;
 
 	if (n == 0)
-		return r == -ENOENT ? 0
-				    : lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
-	if (r == 0 && old.mv_size == n && memcmp(old.mv_data, data, n) == 0)
+		return meta_del_row(txn, key);
+	if (meta_get_row(txn, key, &old) == 0 && old.mv_size == n &&
+	    memcmp(old.mv_data, data, n) == 0)
 		return 0;
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+	return meta_put_row(txn, key, val_of(data, n));
 }
 
 /* ---- holes ---- */
@@ -135,6 +132,26 @@ void hole_cid(const struct hole *hole, struct cid *ret)
 	memcpy(ret->bytes, hole->cid, hole->cid_len);
 }
 
+bool holes_next_block(struct hole_list *list, struct cid *ret)
+{
+	struct hole hole;
+
+	if (!holes_next(list, &hole))
+		return false;
+	hole_cid(&hole, ret);
+	return true;
+}
+
+int holes_add_to_set(struct hole_list list, struct cid_set *set)
+{
+	struct cid block;
+
+	while (holes_next_block(&list, &block))
+		if (cid_set_add(set, &block) < 0)
+			return -ENOMEM;
+	return 0;
+}
+
 int holes_append(struct buf *list, const struct hole *hole)
 {
 	const struct hole_head head = { .path_len = (uint32_t)hole->path_len,
@@ -174,6 +191,13 @@ int holes_find(const struct store_txn *txn, const struct cid *block, struct hole
 				    .is_lost = row.is_lost,
 				    .is_collected = row.is_collected };
 	return r;
+}
+
+bool holes_is_lost(const struct store_txn *txn, const struct cid *block)
+{
+	struct hole_facts facts;
+
+	return holes_find(txn, block, &facts) == 0 && facts.is_lost;
 }
 
 /* The fingerprint takes the place of a CID in the key of its row. */
@@ -236,7 +260,7 @@ static int count_holes(struct store_txn *txn, const struct buf *list, bool adds)
 	return r;
 }
 
-/* The new holes are counted first, so that those which stay keep their facts. */
+/* The new list is counted first, so that a hole in both lists keeps its facts. */
 static int replace_list(struct store_txn *txn, const struct cid *cid, const struct buf *list)
 {
 	struct buf old = BUF_INIT(0);
@@ -337,6 +361,20 @@ uint64_t holes_revision(const struct store_txn *txn)
 	return mdb_txn_id(txn->txn);
 }
 
+bool holes_may_exist(const struct store_txn *txn)
+{
+	struct partial_copy copy = { .n_holes = 0 };
+
+	return holes_next_copy(txn, &copy.cid, &copy) != -ENOENT;
+}
+
+bool holes_has_root(const struct store_txn *txn, const struct cid *cid)
+{
+	struct partial_copy copy;
+
+	return holes_get_copy(txn, cid, &copy) == 0 && copy.has_root;
+}
+
 bool holes_is_usable(const struct store_txn *txn, const struct cid *cid)
 {
 	struct partial_copy copy;
@@ -356,24 +394,17 @@ int holes_has_new(const struct store_txn *txn, const struct cid *later, const st
 {
 	struct hole_list holes;
 	struct cid_set known;
-	struct hole hole;
 	struct cid block;
-	int r = 0;
+	int r;
 
 	cid_set_init(&known);
 	holes_list(txn, earlier, &holes);
-	while (r >= 0 && holes_next(&holes, &hole)) {
-		hole_cid(&hole, &block);
-		r = cid_set_add(&known, &block);
-	}
-	r = r < 0 ? r : 1;
+	r = holes_add_to_set(holes, &known);
 	holes_list(txn, later, &holes);
-	while (r > 0 && holes_next(&holes, &hole)) {
-		hole_cid(&hole, &block);
-		r = cid_set_add(&known, &block);
-	}
+	while (r == 0 && holes_next_block(&holes, &block))
+		r = !cid_set_has(&known, &block);
 	cid_set_deinit(&known);
-	return r < 0 ? r : r == 0;
+	return r;
 }
 
 int holes_get_marks(const struct store_txn *txn, const struct cid *cid, const uint8_t **ret,
@@ -464,15 +495,12 @@ static bool are_all_accepted(const struct store_txn *txn, const struct partial_c
 	struct hole_facts facts;
 	struct hole_list holes;
 	uint64_t n_accepted = 0;
-	struct hole hole;
 	struct cid block;
 
 	holes_list(txn, &copy->cid, &holes);
-	for (; holes_next(&holes, &hole); n_accepted++) {
-		hole_cid(&hole, &block);
+	for (; holes_next_block(&holes, &block); n_accepted++)
 		if (holes_find(txn, &block, &facts) < 0 || !facts.is_accepted)
 			return false;
-	}
 	return n_accepted >= copy->n_holes || n_accepted >= HOLES_MAX;
 }
 

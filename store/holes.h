@@ -7,7 +7,7 @@
  *   disk. It never counts, and its pin has the status pin_error.
  * - A hole is *lost* if no member can send it any more. Until then it is *awaited*.
  * - A hole is *accepted* if work no longer waits for it: it is lost, or this peer has had the
- * block, or the author of a version with that hole lacks it too, or another member has accepted it.
+ *   block, or the author of a version with that hole lacks it too, or a member has accepted it.
  * - A partial copy is *usable* if it has its root, and all its holes are accepted. So an upload
  *   that is half sent is not usable, but another machine's edit on top of it is.
  * - A *frame* is a tree that Kubo pins in place of a partial copy (ipfs/kubo_frame.h).
@@ -26,6 +26,7 @@
 #pragma once
 
 #include "store/checks.h"
+#include "types/cid_set.h"
 
 /* The largest number of holes that a partial copy lists. With more, the listed ones decide whether
  * it is usable, but no peer gives up a log or a copy for it. */
@@ -59,6 +60,12 @@ void holes_list(const struct store_txn *txn, const struct cid *copy, struct hole
 /* Reads the next hole. Returns false at the end. */
 bool holes_next(struct hole_list *list, struct hole *ret);
 
+/* Reads only the CID of the next hole. Returns false at the end. */
+bool holes_next_block(struct hole_list *list, struct cid *ret);
+
+/* Adds the CIDs of the holes in @list to @set. Returns 0 or -ENOMEM. */
+int holes_add_to_set(struct hole_list list, struct cid_set *set);
+
 /* Copies the CID of @hole to @ret. */
 void hole_cid(const struct hole *hole, struct cid *ret);
 
@@ -68,7 +75,7 @@ int holes_append(struct buf *list, const struct hole *hole);
 /* Returns a cursor before the first hole in the @n bytes of an encoded list. */
 struct hole_list holes_in(const uint8_t *data, size_t n);
 
-/* What is known about a block that is a hole, whichever copies need it. */
+/* What is known about a block that is a hole, for all copies that need it. */
 struct hole_facts {
 	bool was_present; /* This peer has had the block. */
 	bool is_accepted, is_lost;
@@ -81,6 +88,9 @@ int holes_find(const struct store_txn *txn, const struct cid *block, struct hole
 
 /* Returns whether any hole has this hole.entry. */
 bool holes_have_entry(const struct store_txn *txn, uint64_t entry);
+
+/* Returns whether @block is a hole that is lost. */
+bool holes_is_lost(const struct store_txn *txn, const struct cid *block);
 
 /* Replaces the facts of @block, if it is a hole. A hole that is lost or was present is accepted,
  * and an accepted one stays so. Call holes_review afterwards. Returns 0 or -errno. */
@@ -118,6 +128,12 @@ int holes_next_copy(const struct store_txn *txn, const struct cid *after, struct
 
 /* Returns a number that changes with each commit, and so with each change of any hole. */
 uint64_t holes_revision(const struct store_txn *txn);
+
+/* Returns false only if the store is known to have no partial copy. */
+bool holes_may_exist(const struct store_txn *txn);
+
+/* Returns whether the copy of @cid is partial, and has its root. */
+bool holes_has_root(const struct store_txn *txn, const struct cid *cid);
 
 /* Returns whether the copy of @cid is partial and usable. */
 bool holes_is_usable(const struct store_txn *txn, const struct cid *cid);

@@ -339,6 +339,15 @@ int meta_put(struct store_txn *txn, const char *name, const void *data, size_t n
 /* Deletes the entry @name of the table "meta", if it exists. Returns 0 or -errno. */
 int meta_del(struct store_txn *txn, const char *name);
 
+/* Works like meta_get for a binary @key. */
+int meta_get_row(const struct store_txn *txn, MDB_val key, MDB_val *ret);
+
+/* Works like meta_put for a binary @key. */
+int meta_put_row(struct store_txn *txn, MDB_val key, MDB_val val);
+
+/* Works like meta_del for a binary @key. */
+int meta_del_row(struct store_txn *txn, MDB_val key);
+
 /* ---- generations: generation.c ---- */
 
 /* Returns the generation with @number, or NULL if there is none. The number 0 finds an unused slot.

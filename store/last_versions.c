@@ -134,7 +134,8 @@ static int add_recorded_names(const struct store_txn *txn, const struct version_
 	return r;
 }
 
-/* A rename is a move. An import gives the name with a new actor, after all other edits. */
+/* Returns whether the folder may have been renamed. A user's rename sets version_info.borrowed. An
+ * import sets the name with a new actor, whose stamp is later than all edits. */
 static bool may_have_former_name(const struct pin *pin, const struct version_vector *vector)
 {
 	struct version_info info;
@@ -146,8 +147,8 @@ static bool may_have_former_name(const struct pin *pin, const struct version_vec
 	return info.borrowed > 0 && version_vector_is_stamped(vector);
 }
 
-/* The store has no index of actors, but a version that this peer has held has a record or a note.
- */
+/* The store has no index of actors, so the records and notes are searched. Each version that this
+ * peer has held has a record or a note. */
 int last_versions_list_names(const struct store_txn *txn, const struct pin *pin,
 			     const struct version_vector *vector, struct buf *ret)
 {
@@ -298,12 +299,11 @@ static bool had_copy(const struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
 	struct partial_copy copy;
-	struct pin_row row;
 
 	/* A handover sets was_pinned even for a copy whose holes are awaited. */
 	if (holes_get_copy(txn, cid, &copy) == 0 && copy.has_root && copy.is_surveyed)
 		return copy.is_usable || copy.was_whole;
-	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	return status_find(txn, cid, &status) == 0 &&
 	       (status.status == STATUS_PINNED || status.was_pinned ||
 		has_lost_only_its_pin(txn, cid));
 }
@@ -602,12 +602,11 @@ struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, cons
 	struct hole_summary summary = { .has_accepted = false };
 	struct hole_facts facts;
 	struct hole_list holes;
-	struct hole hole;
 	struct cid block;
 
 	holes_list(txn, cid, &holes);
-	while (!(summary.has_accepted && summary.has_unfetched) && holes_next(&holes, &hole)) {
-		hole_cid(&hole, &block);
+	while (!(summary.has_accepted && summary.has_unfetched) &&
+	       holes_next_block(&holes, &block)) {
 		holes_find(txn, &block, &facts);
 		summary.has_accepted |= facts.is_accepted;
 		summary.has_unfetched |= !facts.was_present;

@@ -3,7 +3,7 @@
  * version stays (history.h).
  *
  * A version belongs to its folder, and not to its name: after a rename or an import, it stands in
- * for the present version that covers it, whatever that is called. Only versions without stamps are
+ * for the present version that covers it, even under another name. Only versions without stamps are
  * compared by name and time.
  *
  * Invariant: while its folder exists, a last version is unpinned only for a later version whose

@@ -74,14 +74,13 @@ static int index_put(struct store_txn *txn, const uint8_t note_key[NOTE_KEY_BYTE
 	return r == MDB_KEYEXIST ? 0 : lmdb_errno(r);
 }
 
-/* The index has this time, because earlier releases refuse a longer note. */
+/* The time @replaced is stored in the index, because earlier releases refuse a longer note. */
 static int put_replaced(struct store_txn *txn, const struct note *note, int64_t replaced)
 {
 	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
 	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped);
-	MDB_val val = val_of(&replaced, sizeof(replaced));
 
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+	return meta_put_row(txn, key, val_of(&replaced, sizeof(replaced)));
 }
 
 int64_t notes_replaced(const struct store_txn *txn, const struct note *note)
@@ -90,7 +89,7 @@ int64_t notes_replaced(const struct store_txn *txn, const struct note *note)
 	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped), val;
 	int64_t replaced = 0;
 
-	if (mdb_get(txn->txn, txn->store->meta, &key, &val) == 0 && val.mv_size >= sizeof(replaced))
+	if (meta_get_row(txn, key, &val) == 0 && val.mv_size >= sizeof(replaced))
 		memcpy(&replaced, val.mv_data, sizeof(replaced));
 	return replaced;
 }
@@ -368,10 +367,8 @@ static int format_last_version(const struct pin *pin, const struct version_info 
 static bool has_part(const struct store_txn *txn, const struct pin *pin,
 		     const struct status_row *status)
 {
-	struct partial_copy copy;
-
 	return status->status != STATUS_REMOTE && pin->max_depth == PIN_DEPTH_RECURSIVE &&
-	       holes_get_copy(txn, &pin->cid, &copy) == 0 && copy.has_root;
+	       holes_has_root(txn, &pin->cid);
 }
 
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret)

@@ -7,7 +7,6 @@
 #include "store/internal.h"
 #include "store/status.h"
 #include "types/hash.h"
-#include "util/clock.h"
 
 #define KEY_PREFIX "part/"
 
@@ -58,17 +57,12 @@ static int next_row(const struct store_txn *txn, struct row_key *key, size_t n_c
 
 static int put_row(struct store_txn *txn, struct row_key key, const void *data, size_t n)
 {
-	MDB_val name = val_of(&key, sizeof(key)), val = val_of(data, n);
-
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &name, &val, 0));
+	return meta_put_row(txn, val_of(&key, sizeof(key)), val_of(data, n));
 }
 
 static int del_row(struct store_txn *txn, struct row_key key)
 {
-	MDB_val name = val_of(&key, sizeof(key));
-	const int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &name, NULL));
-
-	return r == -ENOENT ? 0 : r;
+	return meta_del_row(txn, val_of(&key, sizeof(key)));
 }
 
 static bool decode(const MDB_val *val, struct part *ret)

@@ -31,8 +31,8 @@ static int read_row(const struct store_txn *txn, const struct version_record *re
 		    struct times_row *ret)
 {
 	const struct times_key name = key_of(&record->key);
-	MDB_val key = val_of(&name, sizeof(name)), val;
-	const int r = lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, &val));
+	MDB_val val;
+	const int r = meta_get_row(txn, val_of(&name, sizeof(name)), &val);
 
 	if (r < 0 && r != -ENOENT)
 		return r;
@@ -52,9 +52,8 @@ static int put_row(struct store_txn *txn, const struct record_key *record,
 		   const struct times_row *row)
 {
 	const struct times_key name = key_of(record);
-	MDB_val key = val_of(&name, sizeof(name)), val = val_of(row, sizeof(*row));
 
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+	return meta_put_row(txn, val_of(&name, sizeof(name)), val_of(row, sizeof(*row)));
 }
 
 /* Reads the row after that of @record, and advances @record. Returns -ENOENT at the end. A row that
@@ -121,10 +120,8 @@ int record_times_inherit(struct store_txn *txn, const struct version_record *pre
 int record_times_del(struct store_txn *txn, const struct record_key *key)
 {
 	const struct times_key name = key_of(key);
-	MDB_val bytes = val_of(&name, sizeof(name));
-	const int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &bytes, NULL));
 
-	return r == -ENOENT ? 0 : r;
+	return meta_del_row(txn, val_of(&name, sizeof(name)));
 }
 
 int record_times_insert_gap(struct store_txn *txn, int64_t after_ms, int64_t length_ms)

@@ -1,10 +1,10 @@
 /*
  * When each record (records.h) has opened and closed in proven time (running_time.h). These times
- * have rows of their own, because release 0.2.0 reads and writes the rows of the records. What that
- * release has done to a record counts as done at the next start of a later one.
+ * have rows of their own, because release 0.2.0 reads and writes the rows of the records. A change
+ * by that release counts as made at the next start of a later release.
  *
- * Only store/ calls these functions. Any thread may read; only the writer thread writes. Of a
- * record, they use no pointer. Those that return an int return 0 or -errno.
+ * Only store/ calls these functions. Any thread may read; only the writer thread writes. The
+ * functions do not follow the pointers in a record, and return 0 or -errno.
  */
 #pragma once
 

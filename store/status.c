@@ -41,6 +41,21 @@ int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *
 	return 0;
 }
 
+int status_find(const struct store_txn *txn, const struct cid *cid, struct status_row *ret)
+{
+	struct pin_row row;
+	const int r = pinset_find(txn, cid, &row);
+
+	return r < 0 ? r : status_get(txn, row.serial, ret);
+}
+
+bool status_is_pinned(const struct store_txn *txn, const struct cid *cid)
+{
+	struct status_row status;
+
+	return status_find(txn, cid, &status) == 0 && status.status == STATUS_PINNED;
+}
+
 int status_next(const struct store_txn *txn, enum status status, struct status_place *place)
 {
 	uint8_t key_bytes[BY_STATUS_KEY];

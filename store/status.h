@@ -75,6 +75,12 @@ struct status_place {
 /* Reads the status of the pin @serial. Returns 0, or -ENOENT if the pin has none. */
 int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *ret);
 
+/* Reads the status of the pin @cid. Returns 0, or -errno: -ENOENT if there is no such pin. */
+int status_find(const struct store_txn *txn, const struct cid *cid, struct status_row *ret);
+
+/* Returns whether @cid is a pin with STATUS_PINNED. */
+bool status_is_pinned(const struct store_txn *txn, const struct cid *cid);
+
 /* Advances @place to the next pin with @status. Returns 0, or -ENOENT at the end. */
 int status_next(const struct store_txn *txn, enum status status, struct status_place *place);
 

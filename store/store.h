@@ -320,3 +320,6 @@ void store_touch(struct store_txn *txn);
  * last reader has ended. Call this function from a job on the writer thread. Returns 0 or -errno.
  */
 int store_clean(struct store *store);
+
+/* Returns the generation that the last store_clean has begun, or 0. Any thread may call it. */
+uint64_t store_reset_generation(const struct store_txn *txn);

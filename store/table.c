@@ -139,24 +139,34 @@ int table_after(const struct store_txn *txn, MDB_dbi dbi, uint64_t *number, MDB_
 	return r;
 }
 
+int meta_get_row(const struct store_txn *txn, MDB_val key, MDB_val *ret)
+{
+	return lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, ret));
+}
+
+int meta_put_row(struct store_txn *txn, MDB_val key, MDB_val val)
+{
+	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+}
+
+int meta_del_row(struct store_txn *txn, MDB_val key)
+{
+	const int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
+
+	return r == -ENOENT ? 0 : r;
+}
+
 int meta_get(const struct store_txn *txn, const char *name, MDB_val *ret)
 {
-	MDB_val key = val_of(name, strlen(name));
-
-	return lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, ret));
+	return meta_get_row(txn, val_of(name, strlen(name)), ret);
 }
 
 int meta_put(struct store_txn *txn, const char *name, const void *data, size_t n)
 {
-	MDB_val key = val_of(name, strlen(name)), val = val_of(data, n);
-
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+	return meta_put_row(txn, val_of(name, strlen(name)), val_of(data, n));
 }
 
 int meta_del(struct store_txn *txn, const char *name)
 {
-	MDB_val key = val_of(name, strlen(name));
-	int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
-
-	return r == -ENOENT ? 0 : r;
+	return meta_del_row(txn, val_of(name, strlen(name)));
 }

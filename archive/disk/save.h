@@ -52,7 +52,7 @@ int archive_save_next(struct archive_save *save, struct cid *ret_pin, struct cid
 /* Says why the copy cannot get content, and what to do, in case the snapshot stays incomplete. */
 void archive_save_explain(struct archive_save *save, const struct err *obstacle);
 
-/* Does the same, unless the save has an explanation already. */
+/* Works like archive_save_explain, but keeps an earlier explanation. */
 void archive_save_suggest(struct archive_save *save, const struct err *obstacle);
 
 /* Returns whether an intact pack lists the block @cid. It makes no call to the archive's disk. */

@@ -223,30 +223,26 @@ int archive_await_changes(const struct archive_peer *peer, struct buf *names, st
 
 /* ---- copies ---- */
 
-/* A reset or a downgrade can have left the row behind. */
+/* After a reset or a downgrade, the store can list holes of a copy that is whole, or that this peer
+ * no longer keeps. */
 bool archive_list_holes(struct cluster *cluster, const struct store_txn *txn, const struct cid *cid,
 			struct hole_list *ret)
 {
 	struct partial_copy copy;
-	struct status_row status;
-	struct pin_row row;
 
 	if (holes_get_copy(txn, cid, &copy) < 0 ||
 	    !(keep_stored_reasons(cluster_tracker(cluster), txn, cid) & KEEP_AS_COPY))
 		return false;
 	holes_list(txn, cid, ret);
-	return pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
-	       status.status != STATUS_PINNED;
+	return !status_is_pinned(txn, cid);
 }
 
 static bool has_all_but_holes(struct cluster *cluster, const struct store_txn *txn,
 			      const struct cid *cid)
 {
-	struct partial_copy copy;
 	struct hole_list holes;
 
-	return holes_get_copy(txn, cid, &copy) == 0 && copy.has_root &&
-	       archive_list_holes(cluster, txn, cid, &holes);
+	return holes_has_root(txn, cid) && archive_list_holes(cluster, txn, cid, &holes);
 }
 
 /* Adds the status of one member to @report. */

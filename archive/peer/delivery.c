@@ -29,9 +29,10 @@
 enum need {
 	NEED_NO_COPY, /* A copy counts, or the pin has no content of its own. */
 	NEED_COPY,
-	NEED_CONTENT,      /* Kubo lacks blocks of it. */
-	NEED_PARTIAL_COPY, /* The same is true, but its holders are to take the other blocks now. */
-	NEED_HOLDER,       /* It is stranded, and the command changes no pin. */
+	NEED_CONTENT, /* Kubo lacks blocks of it. */
+	/* Kubo lacks blocks of the pin, but its holders are to copy the other blocks now. */
+	NEED_PARTIAL_COPY,
+	NEED_HOLDER, /* It is stranded, and the command changes no pin. */
 };
 
 struct delivery {
@@ -283,8 +284,8 @@ static bool find_size_key(const struct pin *pin, struct cid *ret)
 	return true;
 }
 
-/* Returns whether the holders will take a pin around its holes at the next handover. They do so for
- * a version that has its root, and a new pin that lacks content is postponed first. */
+/* Returns whether the holders will make a partial copy of the pin at the next handover. That needs
+ * a version whose root is available. A new pin is postponed until the delivery finishes. */
 static bool takes_holes(struct delivery *delivery, size_t index)
 {
 	const struct pin *pin = &delivery->pins[index];
@@ -391,7 +392,8 @@ int delivery_refill(struct delivery *delivery, struct err *e)
 
 	delivery->has_lacked_room |= r == SUPPLY_NO_ROOM;
 	parcel->staying_bytes = parcel->pinned_bytes;
-	/* The walks of the pins may fetch what these walks have lacked. */
+	/* The delivery of the pins must visit these blocks again, because it can fetch the missing
+	 * ones from other peers. */
 	packs_unmark_all(delivery->packs,
 			 SUPPLY_MARK_VISITED | SUPPLY_MARK_LACKING | SUPPLY_MARK_SAFE);
 	return r < 0 ? r : 0;

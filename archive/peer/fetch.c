@@ -175,7 +175,6 @@ static void explain_loss(struct fetch *fetch, const struct hole *hole)
  * usable. After a failure, the walks only wait longer. */
 static bool note_lost_holes(struct fetch *fetch, const struct cid *pin)
 {
-	struct hole_facts facts;
 	struct hole_list holes;
 	struct store_txn *txn;
 	struct hole hole;
@@ -187,8 +186,7 @@ static bool note_lost_holes(struct fetch *fetch, const struct cid *pin)
 	has_holes = archive_list_holes(fetch->peer->cluster, txn, pin, &holes);
 	while (has_holes && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
-		if (holes_find(txn, &block, &facts) == 0 && facts.is_lost &&
-		    !archive_save_has(fetch->save, &block) &&
+		if (holes_is_lost(txn, &block) && !archive_save_has(fetch->save, &block) &&
 		    cid_set_add(&fetch->lost, &block) == 0)
 			explain_loss(fetch, &hole);
 	}

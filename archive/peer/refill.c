@@ -6,6 +6,7 @@
 #include "cluster/context/options.h"
 #include "cluster/tracker/keep.h"
 #include "types/cid_set.h"
+#include "types/rpc_holes.h"
 #include "util/clock.h"
 
 #define PAUSE_MIN_MS 100
@@ -21,23 +22,21 @@ struct refill {
 
 typedef int (*hole_fn)(struct refill *refill, const struct cid *block);
 
-/* The delivery of a pin supplies its root, since it knows the pin's depth, and makes room. */
+/* Calls @each for the holes of @copy, except for the root of a pin. delivery_run supplies that
+ * root, since it knows the pin's depth, and makes room. */
 static int each_hole_of(struct refill *refill, const struct store_txn *txn, const struct cid *copy,
 			hole_fn each)
 {
 	struct hole_list holes;
 	struct pin_row row;
-	struct hole hole;
 	struct cid block;
 	int r = 0;
 
 	if (!archive_list_holes(refill->peer->cluster, txn, copy, &holes))
 		return 0;
-	while (r == 0 && holes_next(&holes, &hole)) {
-		hole_cid(&hole, &block);
+	while (r == 0 && holes_next_block(&holes, &block))
 		if (!cid_equal(&block, copy) || pinset_find(txn, copy, &row) < 0)
 			r = each(refill, &block);
-	}
 	return r;
 }
 
@@ -64,18 +63,6 @@ static int list_hole(struct refill *refill, const struct cid *block)
 	return r < 0 ? r : 0;
 }
 
-/* Reads the hole at the offset *@at, and advances that. Returns false at the end. */
-static bool next_listed(const struct refill *refill, size_t *at, struct cid *ret)
-{
-	if (*at == refill->holes.len)
-		return false;
-	ret->len =
-	    (uint16_t)cid_prefix_len(refill->holes.data + *at, refill->holes.len - *at, NULL);
-	memcpy(ret->bytes, refill->holes.data + *at, ret->len);
-	*at += ret->len;
-	return true;
-}
-
 /* Returns like refill_run. */
 static int supply_holes(struct refill *refill, struct supply *supply, struct err *e)
 {
@@ -83,7 +70,8 @@ static int supply_holes(struct refill *refill, struct supply *supply, struct err
 	struct cid block;
 	int r = 0;
 
-	for (size_t at = 0; r >= 0 && next_listed(refill, &at, &block);) {
+	for (struct cid_run rest = cid_run_of(&refill->holes);
+	     r >= 0 && cid_run_next(&rest, &block);) {
 		r = supply_hole(supply, &block, e);
 		lacks_room |= r == SUPPLY_NO_ROOM;
 	}
@@ -91,7 +79,7 @@ static int supply_holes(struct refill *refill, struct supply *supply, struct err
 		r = parcel_send(&supply->parcel, e);
 	if (r < 0)
 		return r;
-	for (size_t at = 0; next_listed(refill, &at, &block);)
+	for (struct cid_run rest = cid_run_of(&refill->holes); cid_run_next(&rest, &block);)
 		if (supply_is_in_kubo(supply, &block) && cid_set_add(&refill->filled, &block) < 0)
 			return err_sys(e, -ENOMEM, "cannot list the missing blocks");
 	return lacks_room ? SUPPLY_NO_ROOM : 0;
@@ -201,7 +189,6 @@ static int report_history(const struct archive_peer *peer, const struct store_tx
 
 int refill_report(const struct archive_peer *peer, struct err *e)
 {
-	struct partial_copy first = { .n_holes = 0 };
 	struct cid_set reported;
 	struct store_txn *txn;
 	int r = store_read(cluster_store(peer->cluster), &txn);
@@ -209,7 +196,7 @@ int refill_report(const struct archive_peer *peer, struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "cannot list the missing blocks");
 	cid_set_init(&reported);
-	if (holes_next_copy(txn, &first.cid, &first) != -ENOENT)
+	if (holes_may_exist(txn))
 		r = report_history(peer, txn, &reported);
 	cid_set_deinit(&reported);
 	store_read_end(txn);

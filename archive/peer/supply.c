@@ -304,7 +304,8 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
 	supply->parcel.is_repair = report->is_damaged;
 	r = walk(supply, root, step, SUPPLY_MARK_VISITED, e);
-	/* What a collection may have deleted is supplied again only if a holder will take it. */
+	/* A collection may have deleted blocks. They are supplied again only if a holder will copy
+	 * the tree. */
 	if (is_taken(r, takes_holes) && supply->n_unsafe > 0)
 		r = walk(supply, root, step, SUPPLY_MARK_SAFE, e);
 	if (is_taken(r, takes_holes))

@@ -13,8 +13,7 @@
 
 #define SUPPLY_MARK_VISITED PACK_MARK_COMMAND
 #define SUPPLY_MARK_LACKING (PACK_MARK_COMMAND << 1) /* The block, or one below it, is lacking. */
-/* The block and all that can be supplied below it are held, or belong to a pin that a holder has.
- */
+/* The block and all available blocks below it are held, or belong to a pin that a holder has. */
 #define SUPPLY_MARK_SAFE (PACK_MARK_COMMAND << 3)
 
 enum supply_result {
@@ -54,7 +53,7 @@ void supply_deinit(struct supply *supply);
 int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
 		bool takes_holes, struct err *e);
 
-/* Does the same for the tree at a @hole of one of this peer's copies. It fetches nothing, since the
+/* Works like supply_tree for a @hole of one of this peer's copies. It fetches nothing, since the
  * tracker asks the other members. */
 int supply_hole(struct supply *supply, const struct cid *hole, struct err *e);
 

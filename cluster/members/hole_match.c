@@ -11,7 +11,7 @@
 #include "cluster/tracker/tracker.h"
 #include "ipfs/walk.h"
 #include "store/holes.h"
-#include "store/pinset.h"
+#include "store/status.h"
 #include "types/cid_set.h"
 #include "types/hash.h"
 
@@ -21,11 +21,10 @@ bool hole_match_is_usable(const struct store_txn *txn, const struct cid *cid)
 {
 	struct partial_copy copy;
 	struct status_row status;
-	struct pin_row row;
 
 	return holes_get_copy(txn, cid, &copy) == 0 && copy.is_usable &&
 	       copy.n_holes <= HOLES_MAX && holes_are_current(txn, &copy) &&
-	       pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	       status_find(txn, cid, &status) == 0 &&
 	       (status.status == STATUS_PIN_ERROR || status.status == STATUS_PIN_QUEUED);
 }
 
@@ -146,20 +145,17 @@ static void get_own_page(struct match *match)
 
 static void get_page(struct match *match)
 {
-	struct survey_call call = {
-		.service = "PinTracker", .method = "Holes", .done = on_answer, .arg = match
-	};
+	struct survey_call call = { .done = on_answer, .arg = match };
 	int r;
 
 	if (is_own(match)) {
 		get_own_page(match);
 		return;
 	}
-	r = match->cluster->closing ? -ECANCELED
-				    : rpc_holes_request_encode(&match->request, &call.argument);
-	if (r == 0)
-		r = buf_append(&call.peers, &match->holder, sizeof(match->holder));
-	if (survey_start(match->cluster->surveys, &call, r) < 0)
+	r = match->cluster->closing
+		? -ECANCELED
+		: buf_append(&call.peers, &match->holder, sizeof(match->holder));
+	if (supply_start_call(match->cluster, &call, &match->request, r) < 0)
 		end_match(match, false);
 }
 
@@ -168,16 +164,12 @@ static void read_old_holes(struct match *match, const struct cid *replaced)
 {
 	struct hole_list holes;
 	struct store_txn *txn;
-	struct hole hole;
-	struct cid block;
 
 	match->refuses_new_holes = true;
 	if (store_read(match->cluster->opt.store, &txn) < 0)
 		return;
-	for (holes_list(txn, replaced, &holes); holes_next(&holes, &hole);) {
-		hole_cid(&hole, &block);
-		cid_set_add(&match->old_holes, &block);
-	}
+	holes_list(txn, replaced, &holes);
+	holes_add_to_set(holes, &match->old_holes);
 	store_read_end(txn);
 }
 

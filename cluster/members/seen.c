@@ -190,7 +190,8 @@ void seen_tick(struct cluster *cluster)
 	buf_deinit(&update.news);
 }
 
-/* A time in the future comes from a crash, or from another store. */
+/* Updates the start of each member's silence. After a crash, or with another store, a start can be
+ * in the future. That silence begins anew. */
 static void note_silences(struct cluster *cluster)
 {
 	const int64_t now_s = running_s(cluster);

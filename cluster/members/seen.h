@@ -65,8 +65,8 @@ int seen_new(struct cluster *cluster);
  * otherwise once a day. Called at each tick. */
 void seen_tick(struct cluster *cluster);
 
-/* Notes who is silent, and saves the list if it has changed. Call it when a member has gone down.
- */
+/* Notes which members are silent, and saves the list if it has changed. Call it when a member has
+ * gone down. */
 void seen_save(struct cluster *cluster);
 
 /* Ends the silence of @peer, which has come up. */

@@ -49,6 +49,16 @@ int supply_list_connected(const struct cluster *cluster, struct buf *out)
 	return listing.status;
 }
 
+int supply_start_call(struct cluster *cluster, struct survey_call *call,
+		      const struct rpc_holes_request *request, int r)
+{
+	call->service = "PinTracker";
+	call->method = "Holes";
+	if (r == 0)
+		r = rpc_holes_request_encode(request, &call->argument);
+	return survey_start(cluster->surveys, call, r);
+}
+
 /* ---- a poll ---- */
 
 static void end_wait(struct poll *poll)
@@ -85,7 +95,7 @@ static void take_answer(const struct poll *poll, const struct survey_peer *membe
 	}
 }
 
-/* The @members have the order of the suppliers. */
+/* The @members are a subset of the suppliers, in the same order. */
 static void on_answers(void *arg, struct survey_peer *members, size_t n)
 {
 	struct poll *poll = arg;
@@ -108,14 +118,11 @@ static void note_program(void *arg, const struct member *member)
  * the supplies stay unknown. */
 static void ask_members(struct poll *poll, struct cid_run blocks)
 {
-	struct survey_call call = { .service = "PinTracker",
-				    .method = "Holes",
-				    .ms = SUPPLY_ANSWER_MS,
-				    .asks_unresponsive = true,
-				    .done = on_answers,
-				    .arg = poll };
-	int r = rpc_holes_request_encode(&(struct rpc_holes_request){ .blocks = blocks },
-					 &call.argument);
+	struct survey_call call = {
+		.ms = SUPPLY_ANSWER_MS, .asks_unresponsive = true, .done = on_answers, .arg = poll
+	};
+	const struct rpc_holes_request request = { .blocks = blocks };
+	int r = 0;
 
 	for (size_t i = 1; r == 0 && i < poll->n; i++) {
 		struct supplier *supplier = &poll->suppliers[i];
@@ -124,7 +131,7 @@ static void ask_members(struct poll *poll, struct cid_run blocks)
 		if (supplier->kind != SUPPLIER_OPAQUE)
 			r = buf_append(&call.peers, &supplier->peer, sizeof(supplier->peer));
 	}
-	if (survey_start(poll->cluster->surveys, &call, r) < 0)
+	if (supply_start_call(poll->cluster, &call, &request, r) < 0)
 		poll->n_waits--;
 }
 
@@ -241,17 +248,17 @@ static bool have_all_denied(struct cluster *cluster, const struct supplier *supp
 static bool is_lost_hole(const struct block_search *search, const struct supplier *suppliers,
 			 size_t n)
 {
-	struct hole_facts facts;
 	struct store_txn *txn;
+	bool is_lost;
 
 	for (size_t i = 0; i < n; i++)
 		if (suppliers[i].supplies[0] == SUPPLY_PRESENT)
 			return false;
 	if (store_read(search->cluster->opt.store, &txn) < 0)
 		return false;
-	holes_find(txn, &search->block, &facts);
+	is_lost = holes_is_lost(txn, &search->block);
 	store_read_end(txn);
-	return facts.is_lost;
+	return is_lost;
 }
 
 static void on_block_answered(void *arg, const struct supplier *suppliers, size_t n)
@@ -292,14 +299,10 @@ static void ignore_answers(void *arg, struct survey_peer *members, size_t n)
 void supply_send_news(struct cluster *cluster, const struct peerid *peer,
 		      const struct rpc_holes_request *news)
 {
-	struct survey_call call = { .service = "PinTracker",
-				    .method = "Holes",
-				    .ms = SUPPLY_ANSWER_MS,
+	struct survey_call call = { .ms = SUPPLY_ANSWER_MS,
 				    .asks_unresponsive = true,
 				    .done = ignore_answers };
-	int r = cluster->closing ? -ECANCELED : buf_append(&call.peers, peer, sizeof(*peer));
+	const int r = cluster->closing ? -ECANCELED : buf_append(&call.peers, peer, sizeof(*peer));
 
-	if (r == 0)
-		r = rpc_holes_request_encode(news, &call.argument);
-	survey_start(cluster->surveys, &call, r);
+	supply_start_call(cluster, &call, news, r);
 }

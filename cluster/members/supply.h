@@ -14,6 +14,7 @@
 
 struct block_question;
 struct cluster;
+struct survey_call;
 
 enum supplier_kind {
 	SUPPLIER_ANSWERED,
@@ -55,6 +56,10 @@ enum block_reach {
 /* Asks about one @block, which need not be a hole. Returns false if @done will not follow. */
 bool supply_find_block(struct cluster *cluster, const struct cid *block,
 		       void (*done)(void *arg, enum block_reach reach), void *arg);
+
+/* Starts @call as PinTracker.Holes with @request. @r and the result are as for survey_start. */
+int supply_start_call(struct cluster *cluster, struct survey_call *call,
+		      const struct rpc_holes_request *request, int r);
 
 /* Sends @news to @peer, which has the method, and ignores the answer. */
 void supply_send_news(struct cluster *cluster, const struct peerid *peer,

@@ -1,10 +1,10 @@
 #include "cluster/pins/bulletins.h"
 
-#include <assert.h>
 #include <errno.h>
 
 #include "cluster/context/context.h"
 #include "cluster/members/others.h"
+#include "cluster/members/supply.h"
 #include "cluster/members/survey.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/pins/verdict_rules.h"
@@ -21,8 +21,6 @@
 #define BYTES_PER_REST_MS 100       /* A fetch is followed by a rest that grows with its size. */
 #define COPY_HEAD_MAX (2 * sizeof(struct bulletin_copy)) /* the bytes of a copy without holes */
 #define READ_HOLES_MAX (2 * HOLES_MAX) /* This limits the time that writing takes on the loop. */
-
-static_assert(VERDICT_NAMED_MAX == BULLETIN_AWAITED_MAX, "a bulletin names the same members");
 
 /* ---- this peer's bulletin ---- */
 
@@ -44,8 +42,8 @@ static int note_seen(struct draft *draft, const struct hole *hole)
 	return block_marks_get(&draft->seen, &key) ? 1 : block_marks_add(&draft->seen, &key, 1);
 }
 
-/* Earlier versions repeat no hole of the same file, because many of them share it. Returns -EFBIG
- * if the list is cut. */
+/* Appends the holes of @copy that no machine offers. An earlier version omits the holes that are
+ * listed already, because many versions share them. */
 static int list_holes(struct draft *draft, const struct cid *copy, struct buf *out)
 {
 	struct bulletin_hole told;
@@ -158,7 +156,7 @@ struct merge {
 	struct buf holders; /* struct peerid: the members that have answered, and keep copies */
 };
 
-/* The holders of a copy fill each other's holes, so the first one speaks for all. */
+/* Only the first report of a copy is kept, because its holders fill each other's holes. */
 static int merge_copy(struct merge *merge, const struct bulletin_copy *copy)
 {
 	const int r = cid_set_add(&merge->copies, &copy->cid);
@@ -202,8 +200,8 @@ static bool are_holders_silent(const struct merge *merge, const struct store_txn
 	return are_silent;
 }
 
-/* Adds what stays of the stored hearsay. Returns 1 if the result differs from that, 0, or -errno.
- */
+/* Adds the stored hearsay about the pins whose holders have not answered. Returns 1 if the merged
+ * hearsay differs from the stored one, 0 if not, or -errno. */
 static int merge_stored(struct merge *merge)
 {
 	const struct buf *merged = &merge->bulletins->merged;
@@ -289,14 +287,11 @@ static bool hash_member(void *hash, const struct member *member)
 
 static void begin_fetch(struct bulletins *bulletins)
 {
-	struct survey_call call = { .service = "PinTracker",
-				    .method = "Holes",
-				    .ms = FETCH_MS,
-				    .asks_unresponsive = true,
-				    .done = on_answers,
-				    .arg = bulletins };
-	int r = rpc_holes_request_encode(&(struct rpc_holes_request){ .wants_bulletin = true },
-					 &call.argument);
+	struct survey_call call = {
+		.ms = FETCH_MS, .asks_unresponsive = true, .done = on_answers, .arg = bulletins
+	};
+	const struct rpc_holes_request request = { .wants_bulletin = true };
+	int r;
 
 	bulletins->is_fetching = true;
 	bulletins->is_announced = false;
@@ -304,7 +299,7 @@ static void begin_fetch(struct bulletins *bulletins)
 	buf_reset(&bulletins->digests);
 	cluster_each_member(bulletins->cluster, list_member, &call.peers);
 	work_begin(bulletins->cluster);
-	r = survey_start(bulletins->cluster->surveys, &call, r);
+	r = supply_start_call(bulletins->cluster, &call, &request, 0);
 	if (r < 0)
 		end_fetch(bulletins, r);
 }

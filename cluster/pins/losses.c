@@ -143,18 +143,11 @@ static int report_files(struct report *report, const struct folder *folder, enum
 
 static int report_folder(struct report *report, struct folder *folder)
 {
-	struct hole_list holes = folder->holes;
-	struct hole hole;
-	struct cid block;
-	int r = 0;
+	int r = holes_add_to_set(folder->holes, &report->present_holes);
 
 	report->has_versions = true;
-	while (r >= 0 && holes_next(&holes, &hole)) {
-		hole_cid(&hole, &block);
-		r = cid_set_add(&report->present_holes, &block);
-	}
 	if (r < 0 || ++report->n_present > NAMES_MAX)
-		return r < 0 ? r : 0;
+		return r;
 	r = read_folder(report->txn, folder);
 	if (r == 0)
 		r = report_files(report, folder, PROBLEM_FILES_MISSING);
@@ -216,7 +209,8 @@ static int note_other_pin(void *arg, const struct partial_copy *copy)
 	return 1;
 }
 
-/* A block that Kubo still has in a bad state needs a remedy of its own. */
+/* Removes PROBLEM_BLOCKS_DAMAGED if it only repeats the missing files. It stays if Kubo still has a
+ * corrupt block, which needs a remedy of its own. */
 static void drop_damaged_blocks(const struct report *report)
 {
 	const struct problem *blocks = problems_find(report->problems, PROBLEM_BLOCKS_DAMAGED);

@@ -11,6 +11,6 @@
 
 struct cluster;
 
-/* Adds these problems. Call it after tracker_problems: it removes the report of damaged blocks if
- * that says nothing more. */
+/* Adds the problems about missing files. Call it after tracker_problems, because it removes a
+ * report of damaged blocks that only repeats them. */
 void losses_problems(struct cluster *cluster, struct problems *problems);

@@ -79,9 +79,7 @@ enum copy_state cluster_own_copy(const struct cluster *cluster, enum status stat
 static enum copy_partial judge_partial(const struct cluster *cluster, const struct store_txn *txn,
 				       const struct cid *cid)
 {
-	struct partial_copy copy;
-
-	if (holes_get_copy(txn, cid, &copy) < 0 || !copy.has_root)
+	if (!holes_has_root(txn, cid))
 		return COPY_PARTIAL_NONE;
 	return hole_match_is_usable(txn, cid) && !cluster_own_facts(cluster).doubts_kubo
 		   ? COPY_PARTIAL_USABLE

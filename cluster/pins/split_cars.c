@@ -43,7 +43,7 @@ struct split_cars {
 	struct confirm_times times;
 	struct tracker_batch batch;
 
-	/* These serve only if the tracker may not unpin. */
+	/* The following fields are used only if the tracker may not unpin. */
 	struct buf ended_guards; /* struct cid */
 	struct kubo_config config;
 	struct kubo *kubo;
@@ -71,8 +71,7 @@ static void end_step(void *arg)
 	work_end(cars->cluster);
 }
 
-/* ---- unpin_disable is meant for the pins of users, so the guards are unpinned all the same ----
- */
+/* ---- unpinning guards despite unpin_disable, which is meant for the pins of users ---- */
 
 static const struct cid *taken_guard(const struct split_cars *cars)
 {

@@ -3,8 +3,8 @@
  * end them in these cases:
  * - This peer is a holder of the pin, and its copy is confirmed.
  * - Other peers are the holders, and confirm their copies, as they do for a handover copy.
- * - The pin was removed, and the tracker has carried out its unpin. So the parts outlast whatever
- *   postpones an unpin.
+ * - The pin was removed, and the tracker has carried out its unpin. So the parts stay for as long
+ *   as that unpin is postponed.
  *
  * A peer without parts makes no passes. Call the functions on the loop's thread.
  */

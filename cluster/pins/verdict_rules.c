@@ -46,28 +46,26 @@ struct verdict_summary *summary_find(const struct buf *summaries, const struct c
 	return NULL;
 }
 
-/* Reads the rest of pass->copy. Returns false if a reset or a downgrade has left the row. */
+/* Reads the holes, the pin and the author of pass->copy. Returns false if the copy is whole or no
+ * longer kept, as after a reset or a downgrade. */
 static bool open_copy(struct pass *pass)
 {
 	const struct cid *cid = &pass->copy.cid;
 	struct version_info version;
-	struct status_row status;
-	struct pin_row row;
 
 	if (!(keep_stored_reasons(pass->hearing->tracker, pass->txn, cid) & KEEP_AS_COPY))
 		return false;
 	holes_list(pass->txn, cid, &pass->holes);
 	pass->author.len = 0;
-	pass->has_pin =
-	    pinset_find(pass->txn, cid, &row) == 0 && pinset_decode(&row, &pass->pin, NULL) == 0;
+	pass->has_pin = pinset_read(pass->txn, cid, &pass->pin, NULL) == 0;
 	if (!pass->has_pin)
 		return true;
 	version_info_read(&pass->pin, &version);
 	pass->author = version.author;
-	return status_get(pass->txn, row.serial, &status) < 0 || status.status != STATUS_PINNED;
+	return !status_is_pinned(pass->txn, cid);
 }
 
-static int each_copy (struct pass *pass, int (*visit)(struct pass *pass))
+static int visit_copies(struct pass *pass, int (*visit)(struct pass *pass))
 {
 	int r = 0;
 
@@ -77,16 +75,6 @@ static int each_copy (struct pass *pass, int (*visit)(struct pass *pass))
 		r = open_copy(pass) ? visit(pass) : 0;
 	pin_deinit(&pass->pin);
 	return r == -ENOENT ? 0 : r;
-}
-
-static bool next_block(struct pass *pass, struct cid *ret)
-{
-	struct hole hole;
-
-	if (!holes_next(&pass->holes, &hole))
-		return false;
-	hole_cid(&hole, ret);
-	return true;
 }
 
 static int append_cid(struct buf *run, const struct cid *cid)
@@ -117,7 +105,7 @@ static int collect_copy(struct pass *pass)
 		for (size_t i = 0; r == 0 && i < pass->pin.n_allocations; i++)
 			r = expect_peer(hearing, &pass->pin.allocations[i]);
 	}
-	while (r >= 0 && next_block(pass, &block)) {
+	while (r >= 0 && holes_next_block(&pass->holes, &block)) {
 		hearing->n_listed++;
 		r = cid_set_add(&hearing->holes, &block);
 		if (r != 0)
@@ -133,8 +121,8 @@ static int collect_copy(struct pass *pass)
 int hearing_collect(struct hearing *hearing, const struct store_txn *txn,
 		    const struct cid_set *known)
 {
-	return each_copy (&(struct pass){ .hearing = hearing, .txn = txn, .known = known },
-			  collect_copy);
+	return visit_copies(&(struct pass){ .hearing = hearing, .txn = txn, .known = known },
+			    collect_copy);
 }
 
 /* ---- deciding ---- */
@@ -166,7 +154,7 @@ static int accept_for_author(struct pass *pass)
 	struct cid block;
 	int r = 0;
 
-	while (r >= 0 && !pass->copy.is_usable && next_block(pass, &block))
+	while (r >= 0 && !pass->copy.is_usable && holes_next_block(&pass->holes, &block))
 		if (is_own || (author && cid_set_has(&author->denied, &block)))
 			r = cid_set_add(&pass->hearing->accepted, &block);
 	return r;
@@ -203,7 +191,7 @@ static int summarize_copy(struct pass *pass)
 
 	if (!is_awaited)
 		return -ENOMEM;
-	while (next_block(pass, &block)) {
+	while (holes_next_block(&pass->holes, &block)) {
 		holes_find(pass->txn, &block, &facts);
 		apply_verdict(hearing, &block, &facts);
 		are_accepted &= facts.is_accepted;
@@ -231,11 +219,11 @@ int hearing_decide(struct hearing *hearing, const struct store_txn *txn,
 	struct pass pass = { .hearing = hearing, .txn = txn, .witnesses = witnesses };
 	struct cid_run blocks = cid_run_of(&hearing->blocks);
 	struct cid block;
-	int r = each_copy (&pass, accept_for_author);
+	int r = visit_copies(&pass, accept_for_author);
 
 	while (r == 0 && cid_run_next(&blocks, &block))
 		r = decide_block(&pass, &block);
-	return r < 0 ? r : each_copy (&pass, summarize_copy);
+	return r < 0 ? r : visit_copies(&pass, summarize_copy);
 }
 
 int hearing_store(const struct hearing *hearing, struct store_txn *txn)

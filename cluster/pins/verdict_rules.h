@@ -47,7 +47,8 @@ struct hearing {
 	struct buf blocks;   /* the CIDs to ask about */
 	struct buf expected; /* struct peerid: the authors and holders of unusable copies */
 
-	/* The answers: what a machine has, what this peer lacks, and what a member has accepted. */
+	/* The answers sort the holes: a machine has the @offered ones, this peer lacks the @missing
+	 * ones, and a member has accepted the @accepted ones. */
 	struct cid_set offered, missing, accepted;
 
 	/* hearing_decide sets these. */
@@ -64,7 +65,8 @@ struct witness *witness_find(const struct buf *witnesses, const struct peerid *p
 /* Returns the entry of @copy in the array @summaries, or NULL. */
 struct verdict_summary *summary_find(const struct buf *summaries, const struct cid *copy);
 
-/* Lists the holes of the copies that this peer keeps. @known has those of the previous hearing. */
+/* Lists the holes of the copies that this peer keeps. @known has the holes of the previous
+ * hearing. */
 int hearing_collect(struct hearing *hearing, const struct store_txn *txn,
 		    const struct cid_set *known);
 

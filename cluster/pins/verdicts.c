@@ -27,7 +27,8 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-#define PAGE_BLOCKS 64 /* Even a slow Kubo denies so many within OWN_SUPPLY_MS. */
+/* Even a slow Kubo can look for this many blocks within OWN_SUPPLY_MS. */
+#define PAGE_BLOCKS 64
 #define PAUSE_MIN_MS 2000
 #define PAUSE_MAX_MS (60 * 60 * 1000)
 
@@ -36,8 +37,7 @@
 #define REST_MIN_MS 500
 #define REST_PER_BLOCK_MS 2
 #define LISTED_PER_REST_MS 50
-/* Accepted holes delay no work, so each of them adds this time before they are asked about again.
- */
+/* Accepted holes delay no work, so hearings skip them for this time per missing block. */
 #define ACCEPTED_REST_MS 20
 
 /* A pause that doubles. It is over if the struct is zeroed. */
@@ -65,8 +65,8 @@ struct verdicts {
 
 	/* The further fields belong to the running hearing. */
 	struct hearing hearing;
-	/* The members are to ask this peer again. Their own news is no reason for that, or the
-	 * hearings would cause each other without end. */
+	/* The hearing ends by telling the members to ask this peer again. News from a member does
+	 * not set this flag, or the hearings would cause each other without end. */
 	bool sends_news;
 	int status;
 	struct buf peers;          /* struct peerid: the members that are still asked */
@@ -138,7 +138,7 @@ static bool has_peer(const struct buf *list, const struct peerid *peer)
 	return peerid_is_among((const void *)list->data, list->len / sizeof(*peer), peer);
 }
 
-/* Decides whom the hearing asks, and whom the holes wait for. */
+/* Decides which members the hearing asks, and which members the holes wait for. */
 static int update_witnesses(struct verdicts *verdicts)
 {
 	const struct buf *expected = &verdicts->hearing.expected;
@@ -481,15 +481,14 @@ static void begin_hearing(struct verdicts *verdicts)
 
 static bool lacks_partial_copies(struct store *store)
 {
-	struct partial_copy copy = { .n_holes = 0 };
 	struct store_txn *txn;
-	int r = store_read(store, &txn);
+	bool may_exist;
 
-	if (r < 0)
+	if (store_read(store, &txn) < 0)
 		return false;
-	r = holes_next_copy(txn, &copy.cid, &copy);
+	may_exist = holes_may_exist(txn);
 	store_read_end(txn);
-	return r == -ENOENT;
+	return !may_exist;
 }
 
 void verdicts_tick(struct cluster *cluster)

@@ -14,10 +14,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "types/cid.h"
-#include "types/peerid.h"
+#include "types/bulletin.h"
 
-#define VERDICT_NAMED_MAX 4
+#define VERDICT_NAMED_MAX BULLETIN_AWAITED_MAX
 
 struct cluster;
 

@@ -106,12 +106,12 @@ struct build {
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */
-	/* The inode that is being built, or zeros, and the block that the last read has missed.
-	 * After a failure, they say what is lacking. */
+	/* After a failure, @current is the inode that was being built, or zeros, and @missing is
+	 * the block that the last read has not found. */
 	struct built current;
 	struct cid missing;
-	/* If that block is a lower shard of the folder @current: its level, which is otherwise 0,
-	 * and the hash of a name that belongs into it. */
+	/* If @missing is a lower shard of the folder @current, these fields have its level, and the
+	 * hash of a name in it. Otherwise the level is 0. */
 	unsigned missing_level;
 	uint64_t missing_hash;
 	struct cid_set counted; /* the blocks that build_count_work has seen in this pass */
@@ -221,8 +221,7 @@ int build_get(struct build *build, const struct cid *cid, struct buf *bytes, str
  * keeps only the summary, unless build.is_one_file is set. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
 
-/* Caches the dag-pb block with these @bytes as if build_load had read it. Ignores an invalid one.
- */
+/* Caches a folder block as if build_load had read it. Ignores @bytes that are no folder block. */
 int build_add_known(struct build *build, const struct buf *bytes);
 
 /* Begins a pass over trees, which has a limit of repeated work of its own. */
@@ -258,6 +257,12 @@ int build_put(struct build *build, const struct buf *block, uint64_t below, stru
 /* Like build_put, for a leaf with which a file can begin. If build.stamps is set, the cache keeps
  * its summary, because a build cannot read a block back while it is being uploaded. */
 int build_put_first_leaf(struct build *build, const struct buf *block, struct link *ret);
+
+/* Visits a block for build_walk. Returns 1 to visit its links too, 0 to skip them, or -errno. */
+typedef int (*build_visit_fn)(void *arg, struct known_block *known);
+
+/* Calls @visit for the cached blocks from @root on, breadth first, once for each link. */
+int build_walk(struct build *build, const struct link *root, build_visit_fn visit, void *arg);
 
 /* Uploads the cached blocks that are reachable from @root and were not uploaded yet. */
 int build_send(struct build *build, const struct link *root);

@@ -278,20 +278,18 @@ int build_put_first_leaf(struct build *build, const struct buf *block, struct li
 	return put(build, block, 0, true, ret);
 }
 
-static int add_if_unsent(struct build *build, const struct link *link, struct buf *queue)
+static int visit_block(struct known_block *known, build_visit_fn visit, void *arg,
+		       struct buf *queue)
 {
-	struct known_block *known = build_find(build, link);
+	const int r = known ? visit(arg, known) : 0;
 
-	if (!known || !known->is_unsent)
-		return 0;
-	known->is_unsent = false;
-	return buf_append(queue, (const void *)&known, sizeof(void *));
+	return r == 1 ? buf_append(queue, (const void *)&known, sizeof(void *)) : r;
 }
 
-int build_send(struct build *build, const struct link *root)
+int build_walk(struct build *build, const struct link *root, build_visit_fn visit, void *arg)
 {
 	struct buf queue = BUF_INIT(0);
-	int r = add_if_unsent(build, root, &queue);
+	int r = visit_block(build_find(build, root), visit, arg, &queue);
 
 	for (size_t i = 0; r == 0 && i < queue.len / sizeof(void *); i++) {
 		const struct known_block *known = ((struct known_block **)(void *)queue.data)[i];
@@ -300,13 +298,31 @@ int build_send(struct build *build, const struct link *root)
 		struct cid cid;
 
 		link_cid(&known->link, &cid);
-		r = upload_block(build, &cid, known->bytes, known->n);
-		if (r == 0)
-			r = unixfs_decode(&cid, known->bytes, known->n, &block);
-		while (r == 0 && unixfs_next(&block.entries, &entry) == 1)
-			r = add_if_unsent(build, &(struct link){ entry.cid, entry.cid_len },
-					  &queue);
+		r = unixfs_decode(&cid, known->bytes, known->n, &block);
+		while (r == 0 && unixfs_next(&block.entries, &entry) == 1) {
+			const struct link link = { entry.cid, entry.cid_len };
+
+			r = visit_block(build_find(build, &link), visit, arg, &queue);
+		}
 	}
 	buf_deinit(&queue);
 	return r;
+}
+
+static int send_block(void *build, struct known_block *known)
+{
+	struct cid cid;
+	int r;
+
+	if (!known->is_unsent)
+		return 0;
+	known->is_unsent = false;
+	link_cid(&known->link, &cid);
+	r = upload_block(build, &cid, known->bytes, known->n);
+	return r < 0 ? r : 1;
+}
+
+int build_send(struct build *build, const struct link *root)
+{
+	return build_walk(build, root, send_block, build);
 }

@@ -53,6 +53,17 @@ static size_t count_visits(const struct carry *carry)
 	return carry->visits.len / sizeof(struct visit);
 }
 
+/* Lists the entries of the name in @carry->map, each with an empty step. Returns 0 or -ENOMEM. */
+static int list_visits(struct carry *carry)
+{
+	buf_reset(&carry->visits);
+	if (subtree_list(carry->map, carry->job->change->name, &carry->visits) < 0)
+		return -ENOMEM;
+	free(carry->steps);
+	carry->steps = calloc(count_visits(carry) + 1, sizeof(*carry->steps));
+	return carry->steps ? 0 : -ENOMEM;
+}
+
 static struct entry_name name_of(const char *name)
 {
 	return (struct entry_name){ name, strlen(name) };
@@ -82,7 +93,8 @@ static void name_copy(const struct job *job, const char *name, char ret[NAME_MAX
 	const size_t stem = unit_stem_length(name),
 		     start = stem - unixfs_name_extension(name, stem);
 	const time_t now_s = job->overlay->now_ns / NS_PER_S;
-	struct version_vector own = { .n_seen = 0 }; /* It makes the peer's name fit for a file. */
+	/* This vector serves only to make the peer's name valid in a file name. */
+	struct version_vector own = { .n_seen = 0 };
 	const size_t room = NAME_MAX - TAG_MAX - (stem - start);
 	const size_t kept = utf8_cut(name, start, room);
 	struct tm tm = { 0 };
@@ -121,7 +133,8 @@ static int add_copy(struct job *job, struct inode *inode, struct version_vector 
 	return r;
 }
 
-/* Makes the node of the former inode @old follow a committed batch. */
+/* Moves or removes the node of an inode after a committed batch. @old is the inode before that
+ * batch. */
 static void update_node(struct job *job, const struct inode *old)
 {
 	struct overlay *overlay = job->overlay;
@@ -239,8 +252,7 @@ static bool is_seen(const struct carry *carry, const struct stamped_entry *entry
 {
 	return !is_present(entry) ||
 	       version_vector_has_seen(carry->order->seen, carry->order->target,
-				       entry->stamps.edited ? entry->stamps.changed
-							    : entry->stamps.born);
+				       entry_written(entry));
 }
 
 /* Returns 1 if the user has seen all files that can form a unit with @name, 0 if not, or -errno. */
@@ -396,7 +408,8 @@ static void plan_empty_folders(struct carry *carry)
 	}
 }
 
-/* Content that was only moved gets a folder around it, whatever its type is. */
+/* Returns whether the top-level inode @root is a folder, or may become one. A file may if it was
+ * only moved, and is not open. */
 static bool can_be_folder(const struct carry *carry, const struct inode *root)
 {
 	const struct node *node =
@@ -448,11 +461,7 @@ static int plan(struct carry *carry)
 					   .get_block = get_block };
 	int r;
 
-	buf_reset(&carry->visits);
-	r = subtree_list(carry->map, carry->job->change->name, &carry->visits);
-	free(carry->steps);
-	carry->steps = calloc(count_visits(carry) + 1, sizeof(*carry->steps));
-	if (r < 0 || !carry->steps)
+	if (list_visits(carry) < 0)
 		return -ENOMEM;
 	carry->job->build.io = &reader;
 	r = plan_root(carry);
@@ -587,6 +596,8 @@ static int apply(struct carry *carry)
 	struct inode old;
 	int r = 0;
 
+	if (job_disown_previous(job) < 0)
+		return -EAGAIN;
 	redo_begin(&job->overlay->log);
 	for (size_t i = count_visits(carry); r == 0 && i-- > 0;)
 		r = add_step(carry, visit_at(carry, i), &carry->steps[i]);
@@ -624,7 +635,7 @@ int carry_changes(struct job *job, const struct carry_order *order)
 	if (r == 1)
 		r = plan(&carry);
 	if (r == 1)
-		r = job_disown_previous(job) < 0 ? -EAGAIN : apply(&carry);
+		r = apply(&carry);
 	map_release(present);
 	free(carry.steps);
 	buf_deinit(&carry.visits);
@@ -698,12 +709,12 @@ int carry_out_of_shard(struct job *job)
 	const struct carry_order order = { .target = &job->before, .commit = commit_copies };
 	struct map *present = map_snapshot(job->overlay->log.map);
 	struct carry carry = { .job = job, .order = &order, .map = present, .has_lock = true };
-	int r = subtree_list(present, job->change->name, &carry.visits);
+	int r = list_visits(&carry);
 
-	carry.steps = calloc(count_visits(&carry) + 1, sizeof(*carry.steps));
-	r = r < 0 || !carry.steps ? -ENOMEM : plan_around_shard(&carry);
+	if (r == 0)
+		r = plan_around_shard(&carry);
 	if (r == 1)
-		r = job_disown_previous(job) < 0 ? -EAGAIN : apply(&carry);
+		r = apply(&carry);
 	map_release(present);
 	free(carry.steps);
 	buf_deinit(&carry.visits);

@@ -284,7 +284,8 @@ static int copy_inode(struct overlay *overlay, struct node *source, uint64_t fol
 		from = change_of(overlay, &inode);
 	else
 		inode_of_base(source, &place, &inode);
-	/* The ID is that of an earlier batch than the entry, which tells a copy from a copy-up. */
+	/* The content ID of a copy is lower than the sequence number of its entry. After a copy-up,
+	 * the two are equal. */
 	content = redo_next(&overlay->log);
 	r = change_borrow(overlay, slot.change, from);
 	if (r < 0)

@@ -30,7 +30,7 @@
  *   merge_copies.c      the names of conflict copies
  *   merge.c             merging two trees
  *   merge_versions.c    merging versions
- *   salvage.c           bringing back what a loss hides
+ *   salvage.c           restoring the earlier content of lost paths
  *   merge_invariants.c  the invariants of a merge
  * Top-level names
  *   publish_state.c     the states of a pending version, and their transitions

@@ -156,8 +156,7 @@ struct name_state {
 	struct cid version;
 	uint64_t version_blocks; /* total size of the pending version's blocks, in bytes */
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
-	/* The version_io.pinset_generation at which this peer has pinned the pending version, or 0.
-	 */
+	/* The version_io.pinset_generation in which the pending version was pinned, or 0. */
 	uint64_t generation;
 	bool pinned; /* the pending version has reached the pinset */
 	/*

@@ -2,8 +2,8 @@
  * Lets changes outlive their base. After a build has failed for a block that has not arrived, the
  * first of these remedies that applies is taken, and the version is built again:
  *
- *   1. The changes move onto a safe version that covers their base (carry.h). That loses nothing,
- * so it needs no answer of the members, which earlier releases cannot give.
+ *   1. The changes move onto a safe version that covers their base (carry.h). That loses
+ *      nothing, so it needs no answer of the members, which earlier releases cannot give.
  *   2. If the block belongs to a file, that becomes an unfinished draft. If it belongs to a
  *      subfolder, the changes in it become a conflict copy. The block must be lost, or a holder of
  *      the base must have answered. If a held base lacks only a shard of a folder, even of the top
@@ -22,12 +22,14 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-/* The remedies 2 and 3 cost something, and wait for this time. A peer that has just connected
- * learns of newer versions meanwhile, and a node outside the cluster can send the block. */
+/* The remedies 2 and 3 can leave conflict copies or unfinished files, so they wait for this time. A
+ * peer that has just connected learns of newer versions meanwhile, and a node outside the cluster
+ * can send the block. */
 #define PATIENCE_MS 30000
 
-/* A rename ends the pin of its base, and with it the salvage of that head. So it leaves the holders
- * this time to publish the version that they have kept (folders/merging/losses.h). */
+/* Storing a rename removes the pin of its base, which can then no longer be salvaged. So a rename
+ * waits for this time, in which the holders can publish the version that they have kept
+ * (folders/merging/losses.h). */
 #define SALVAGE_MS (2 * 60 * 1000)
 
 static int ask_is_safe(const struct version_io *io, const struct cid *cid)
@@ -303,8 +305,7 @@ int job_outlive_base(struct job *job, int failure)
 		return r == 0 || r == -EAGAIN ? failure : r;
 	}
 	log_warn("the changes of files/%s are stored without the block %s, which no reachable "
-		 "machine has. "
-		 "health/problems lists any conflict copies and unfinished files",
+		 "machine has. health/problems lists any conflict copies and unfinished files",
 		 change->name, cid_text(&job->missing).s);
 	io->expire_name(io->arg, OVERLAY_ROOT, change->name);
 	if (change->replayed.map)

@@ -295,8 +295,8 @@ static int find_copy_names(struct new_folder *folder, const struct loser *loser)
 
 		if (r == 0)
 			r = read_result(folder, stem);
-		if (block_is_missing(r) &&
-		    r != -ETIMEDOUT) { /* Another name is in another shard. */
+		/* If the shard of this name is missing, the next name may be in another shard. */
+		if (block_is_missing(r) && r != -ETIMEDOUT) {
 			missing = r;
 			continue;
 		}

@@ -60,8 +60,7 @@ enum publish_event {
 	PUBLISH_HOLD_LOST,
 	/* A build could not read the blocks of the previous version, which it has to stamp. */
 	PUBLISH_PREVIOUS_LOST,
-	/* A build lacked a block that no reachable member has, and the next one may do without it.
-	 */
+	/* A build lacked a block that no reachable member has. The next build may not need it. */
 	PUBLISH_BLOCK_MISSED,
 };
 

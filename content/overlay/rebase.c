@@ -234,8 +234,8 @@ static int rebase(struct overlay *overlay, struct change *change, struct name_st
 out:
 	if (r == 0)
 		change->spares_until_ms = 0;
-	/* The snapshot has the old bases. Its time no longer matters, since there is no conflict.
-	 */
+	/* The snapshot of the replayed changes has the old bases. The time of these changes no
+	 * longer matters, since they have no conflict. */
 	if (r == 0 && change->replayed.map)
 		change_end_replay(change);
 	buf_deinit(&comparison.steps);

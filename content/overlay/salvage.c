@@ -1,8 +1,7 @@
-/*
- * Brings back what a loss hides. The walk follows the lost paths in the head and in all kept
- * versions at once. A hole keeps its name and its entry_stamps.born, so to a merge it has only been
- * touched. That stamp is also the mark which prevents a second copy (ACTOR_SALVAGED).
- */
+/* Adds the earlier content of lost paths as conflict copies. The walk follows these paths in the
+ * head and in all kept versions at once. A hole keeps its name and its entry_stamps.born, so a
+ * merge treats it as only touched. Its entry_stamps.touched gets ACTOR_SALVAGED, which prevents a
+ * second copy. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -219,8 +218,8 @@ static int salvage_hole(struct pass *pass, struct lost_entry *lost)
 
 /* ---- a folder ---- */
 
-/* Removes the first name from those of the @n @paths that begin like the first one, and returns
- * their number. */
+/* Sets @ret to the first component of @paths[0]. Strips that component from each of the @n sorted
+ * @paths that begins with it, and returns the number of these paths. */
 static size_t take_name(const char **paths, size_t n, struct entry_name *ret)
 {
 	size_t i = 0;
@@ -367,7 +366,6 @@ static int compare_paths(const void *a, const void *b)
 static int salvage_paths(struct pass *pass)
 {
 	const struct salvage *salvage = pass->salvage;
-	const char *text = (const char *)salvage->paths.data;
 	struct lost_entry top = { { salvage->head.name, strlen(salvage->head.name) },
 				  pass->root.entry,
 				  calloc(salvage->n_kept, sizeof(struct earlier)),
@@ -376,8 +374,9 @@ static int salvage_paths(struct pass *pass)
 	struct buf paths = BUF_INIT(0);
 	int r = top.earlier ? 0 : -ENOMEM;
 
-	for (size_t at = 0; r == 0 && at < salvage->paths.len; at += strlen(text + at) + 1)
-		r = buf_append(&paths, (const void *)&(const char *){ text + at }, sizeof(char *));
+	buf_each_text (path, &salvage->paths)
+		if (r == 0)
+			r = buf_append(&paths, (const void *)&path, sizeof(char *));
 	for (size_t i = 0; r == 0 && i < salvage->n_kept; i++) {
 		top.earlier[i].name = top.name;
 		top.earlier[i].is_known = true;

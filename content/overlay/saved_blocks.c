@@ -15,13 +15,13 @@
 /* Further blocks are left out. Those near the root come first. */
 #define SAVED_BYTES_MAX ((size_t)32 << 20)
 
-static int add_block(struct job *job, const struct link *link, struct buf *queue)
+static int add_block(void *arg, struct known_block *known)
 {
-	struct known_block *known = build_find(&job->build, link);
+	struct job *job = arg;
 	uint32_t length;
 	int r;
 
-	if (!known || !known->summary.is_folder || known->is_saved ||
+	if (!known->summary.is_folder || known->is_saved ||
 	    job->saved.len + sizeof(length) + known->n > SAVED_BYTES_MAX)
 		return 0;
 	known->is_saved = true;
@@ -29,28 +29,13 @@ static int add_block(struct job *job, const struct link *link, struct buf *queue
 	r = buf_append(&job->saved, &length, sizeof(length));
 	if (r == 0)
 		r = buf_append(&job->saved, known->bytes, known->n);
-	return r < 0 ? r : buf_append(queue, (const void *)&known, sizeof(void *));
+	return r < 0 ? r : 1;
 }
 
 /* Stamping has made or read each block that differs from the last safe version. */
 int job_collect_blocks(struct job *job)
 {
-	struct buf queue = BUF_INIT(0);
-	int r = add_block(job, &job_root(job)->link, &queue);
-
-	for (size_t i = 0; r == 0 && i < queue.len / sizeof(void *); i++) {
-		const struct known_block *known = ((struct known_block **)(void *)queue.data)[i];
-		struct unixfs_entry entry;
-		struct unixfs block;
-		struct cid cid;
-
-		link_cid(&known->link, &cid);
-		r = unixfs_decode(&cid, known->bytes, known->n, &block);
-		while (r == 0 && unixfs_next(&block.entries, &entry) == 1)
-			r = add_block(job, &(struct link){ entry.cid, entry.cid_len }, &queue);
-	}
-	buf_deinit(&queue);
-	return r;
+	return build_walk(&job->build, &job_root(job)->link, add_block, job);
 }
 
 void job_save_blocks(struct job *job)

@@ -137,7 +137,7 @@ static inline const struct version_vector *salvage_base(const struct salvage *sa
 }
 
 /*
- * Makes the edit that brings back what a loss hides, and fills @ret as merge_versions does.
+ * Makes the edit that restores earlier content after a loss, and fills @ret as merge_versions does.
  *
  *   - If the head lacks its root, the edit has the content of the first kept version, and the name
  *     of the head. It does not cover the head.

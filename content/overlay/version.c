@@ -176,8 +176,8 @@ static int choose_root(struct job *job)
 	return build_send(&job->build, &root->link);
 }
 
-/* Returns whether a user has written the stored bytes again, and no holder is known to have them
- * all. Their blocks can then fill a hole. */
+/* Returns whether a user has written the stored bytes again, and no holder is known to have a whole
+ * copy. The uploaded blocks can then fill a hole. */
 static bool may_heal(const struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -225,8 +225,7 @@ static void find_source(struct job *job)
 		cid_copy(&job->source, source);
 }
 
-/* Returns whether another name is about to take @cid, although the pinset does not show that yet.
- */
+/* Returns whether a running request pins @cid under another name. */
 static bool is_being_taken(const struct overlay *overlay, const struct cid *cid)
 {
 	return overlay->pinning && cid_equal(&overlay->pinning_cid, cid);

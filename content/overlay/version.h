@@ -123,7 +123,7 @@ struct version_io {
 	/* Returns 0 if Kubo still has @hold, -ENOENT if Kubo has lost it, or another -errno. */
 	int (*check_hold)(void *arg, const struct hold *hold);
 
-	/* Does the same, but always hashes all blocks of @hold. */
+	/* Works like @check_hold, but always hashes all blocks of @hold. */
 	int (*verify_hold)(void *arg, const struct hold *hold);
 
 	/* Applies @pin to the pinset, and waits for the result. After an error, the change may
@@ -169,20 +169,18 @@ struct version_io {
 	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
 
-	/* Returns a number that changes with each reset of the pinset, or 0 if it is unknown.
-	 */
+	/* Returns a number that changes with each reset of the pinset, or 0 if it is unknown. */
 	uint64_t (*pinset_generation)(void *arg);
 
 	/* Appends a struct cid for each present version that is related to @vector, and then for
 	 * the version that the name of @vector shows. Returns -EAGAIN if they are not known yet. */
 	int (*list_heads)(void *arg, const struct version_vector *vector, struct buf *ret);
 
-	/* Makes the kernel forget @name in the inode @folder, and for a top-level name, all below.
-	 */
+	/* Makes the kernel forget @name in the inode @folder. For a top-level name, it also forgets
+	 * all names below it. */
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 
-	/* Asks for overlay_relabel after the attempt, because the folder's pin now has @pin_name.
-	 */
+	/* Requests overlay_relabel after the attempt, because the pin now has @pin_name. */
 	void (*follow_rename)(void *arg, const char *pin_name);
 
 	/* Returns whether this peer has created the pin @cid, even if it was renamed since. */

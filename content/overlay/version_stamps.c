@@ -201,8 +201,8 @@ int job_stamp(struct job *job)
 	if (r <= 0)
 		return r;
 	r = job->follows_unsafe ? job_load_blocks(job) : 0;
-	/* With the blocks from the log, a folder that is missing is none of the previous version.
-	 */
+	/* If the log has supplied the folder blocks of the previous version, building that version
+	 * again would not bring back a missing block. */
 	edit.needs_base =
 	    job->follows_unsafe &&
 	    !build_find(&job->build, &(struct link){ job->before.cid.bytes, job->before.cid.len });

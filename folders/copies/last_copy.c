@@ -49,8 +49,8 @@ struct ending {
 /* A last version that cannot be handed over, because the copies of the holders have holes. */
 struct refusal {
 	uint64_t cid_hash;
-	int64_t first_ms,
-	    last_ms; /* the monotonic times of such answers; @last_ms is 0 if unused */
+	/* The monotonic times of the first and the last refusal. A free slot has no @last_ms. */
+	int64_t first_ms, last_ms;
 };
 
 struct last_copy {
@@ -274,7 +274,8 @@ static void spare_bases(struct last_copy *last_copy)
 	buf_deinit(&bases);
 }
 
-/* Returns whether the version of @note stays because a wait has ended with a hole. */
+/* Returns whether the version of @note will stay indefinitely, because the content that should
+ * replace it has an accepted hole. */
 static bool is_lasting(struct last_copy *last_copy, const struct store_txn *txn,
 		       const struct note *note, const struct last_verdict *verdict)
 {
@@ -288,7 +289,8 @@ static bool is_lasting(struct last_copy *last_copy, const struct store_txn *txn,
 	return refusal && refusal->last_ms - refusal->first_ms >= REFUSED_MS;
 }
 
-/* After damage, the check of the version comes first, since it may find the same hole. */
+/* A damaged version is reported only after its check, which may find that it has the same hole as
+ * its successor. */
 static void report(struct last_copy *last_copy, const struct store_txn *txn,
 		   const struct note *note)
 {

@@ -45,13 +45,6 @@ struct split *census_find_split(const struct census *census, uint64_t actor)
 	return NULL;
 }
 
-bool census_is_lost(const struct store_txn *txn, const struct cid *block)
-{
-	struct hole_facts facts;
-
-	return holes_find(txn, block, &facts) == 0 && facts.is_lost;
-}
-
 void census_deinit(struct census *census)
 {
 	for (size_t i = 0; i < census->n_pins; i++)
@@ -115,7 +108,7 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 	if (!ret->is_usable && holes_get_copy(reading->txn, &pin->cid, &copy) == 0) {
 		ret->has_holes = true;
 		ret->is_usable = copy.is_usable;
-		ret->lacks_root = census_is_lost(reading->txn, &pin->cid);
+		ret->lacks_root = holes_is_lost(reading->txn, &pin->cid);
 	}
 	census->n_pins++;
 	r = version_vector_read(pin, &ret->vector);
@@ -214,18 +207,16 @@ static int compare_preferred(const void *a, const void *b)
 static uint64_t hash_holes(const struct store_txn *txn, const struct cid *head)
 {
 	struct hole_list holes;
-	struct hole hole;
+	struct cid block;
 	uint64_t sum = 0;
 
 	holes_list(txn, head, &holes);
-	while (holes_next(&holes, &hole)) {
+	while (holes_next_block(&holes, &block)) {
 		struct hole_facts facts;
-		struct cid block;
 
-		hole_cid(&hole, &block);
 		holes_find(txn, &block, &facts);
 		sum +=
-		    hash_short(hole.cid, hole.cid_len) * (1U + facts.is_accepted + facts.is_lost);
+		    hash_short(block.bytes, block.len) * (1U + facts.is_accepted + facts.is_lost);
 	}
 	return sum;
 }

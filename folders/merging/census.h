@@ -71,7 +71,8 @@ struct split {
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;
-	size_t n_mergeable; /* The heads whose root is lost come after so many others. */
+	/* The number of heads whose root is not lost. These heads come first. */
+	size_t n_mergeable;
 	/* The ID of the folder: the smallest result of census_actor_of for any of the heads. */
 	uint64_t actor;
 	/* The logical timestamp of the latest merge that any head includes. */
@@ -129,6 +130,3 @@ struct split *census_find_split(const struct census *census, uint64_t actor);
  * The old ID is then still one of the actors in the merged version vector.
  */
 uint64_t census_actor_of(const struct version_vector *vector);
-
-/* Returns whether @block is a hole that is lost. */
-bool census_is_lost(const struct store_txn *txn, const struct cid *block);

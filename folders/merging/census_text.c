@@ -248,8 +248,8 @@ static void add_problem(struct problem_report *report, const struct census_pin *
 		     fact_text("reason", reason), fact_text("version", suffixed.s),
 		     fact_text("cid", cid_text(&odd->vector.cid).s),
 		     fact_flag("incomplete", may_lack_blocks));
-	if (!odd->lacks_root) /* Without its root, a version could not be stored under a new name.
-			       */
+	/* Without its root, a version could not be stored under a new name. */
+	if (!odd->lacks_root)
 		problems_add_fact(report->problems, fact_text("new_path", renamed.s));
 	if (report->config_folder)
 		problems_add_fact(

@@ -5,7 +5,6 @@
 
 #include "cluster/pins/responsible.h"
 #include "folders/internal.h"
-#include "folders/merging/census.h"
 #include "store/holes.h"
 #include "store/last_versions.h"
 #include "types/hash.h"
@@ -84,7 +83,7 @@ static int add_version(struct family *family, struct version *version)
 		version_vector_deinit(&version->vector);
 		return belongs ? -ENOMEM : 0;
 	}
-	version->lacks_root = census_is_lost(family->txn, cid);
+	version->lacks_root = holes_is_lost(family->txn, cid);
 	if (holes_get_copy(family->txn, cid, &copy) == 0)
 		version->has_copy = copy.is_usable;
 	family->others[family->n++] = *version;
@@ -144,8 +143,7 @@ static int read_family(struct family *family, const struct pin *head)
 
 /* ---- what is salvaged ---- */
 
-/* Returns whether the head is about to be superseded or merged, which can bring content back too.
- */
+/* Returns whether the head is about to be superseded or merged, which may restore its content. */
 static bool is_transient(const struct family *family)
 {
 	for (size_t i = 0; i < family->n; i++) {
@@ -160,8 +158,9 @@ static bool is_transient(const struct family *family)
 	return false;
 }
 
-/* Programs may have seen a head whose root was here, and a backup would copy the older files. So
- * the user has time to heal it until @kept expires. */
+/* Returns whether @kept may replace the head only after it has expired. Programs may have seen a
+ * head whose root was here, and a backup would copy the older files over the newer ones. So the
+ * user first gets time to heal the head. */
 static bool awaits_expiry(const struct family *family, const struct version *kept)
 {
 	struct hole_facts root;
@@ -188,7 +187,7 @@ static bool replaces_root(const struct family *family, const struct version *kep
 	return true;
 }
 
-/* Fills @ret->kept. What precedes a removal of the folder stays removed. */
+/* Fills @ret->kept. Versions from before a removal of the folder are left out. */
 static int choose_kept(const struct family *family, struct salvage *ret)
 {
 	int r = 0;
@@ -219,7 +218,7 @@ static int list_lost_paths(const struct store_txn *txn, const struct cid *head, 
 	holes_list(txn, head, &holes);
 	while (r == 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
-		if (census_is_lost(txn, &block) && !memchr(hole.path, '\0', hole.path_len))
+		if (holes_is_lost(txn, &block) && !memchr(hole.path, '\0', hole.path_len))
 			r = buf_append(ret, hole.path, hole.path_len) < 0 ? -ENOMEM
 									  : buf_byte(ret, 0);
 	}
@@ -274,16 +273,6 @@ static int find_moves(struct family *family, struct byte_map *moved)
 	return r;
 }
 
-/* After a downgrade, a whole copy can still have a list of holes. */
-static bool is_whole(const struct store_txn *txn, const struct cid *cid)
-{
-	struct status_row status;
-	struct pin_row row;
-
-	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-	       status.status == STATUS_PINNED;
-}
-
 /* Fills the zeroed @ret, which gets no kept version if @copy needs no salvage. It points into
  * @family. Returns 0 or -errno.
  */
@@ -294,7 +283,7 @@ static int plan_salvage(struct family *family, const struct partial_copy *copy, 
 	struct pin pin;
 	int r;
 
-	ret->lacks_root = family->head.lacks_root = census_is_lost(txn, &copy->cid);
+	ret->lacks_root = family->head.lacks_root = holes_is_lost(txn, &copy->cid);
 	if (!copy->is_version || (!copy->is_usable && !ret->lacks_root))
 		return 0;
 	pin_init(&pin);
@@ -303,8 +292,9 @@ static int plan_salvage(struct family *family, const struct partial_copy *copy, 
 		goto out;
 	version_info_read(&pin, &info);
 	family->head.stored = info.stored;
+	/* After a downgrade, a whole copy can still have a list of holes. */
 	if (version_is_earlier(&info) || info.suffixed || pin.name.n == 0 ||
-	    pin.name.n > VERSION_VECTOR_NAME_MAX || is_whole(txn, &copy->cid))
+	    pin.name.n > VERSION_VECTOR_NAME_MAX || status_is_pinned(txn, &copy->cid))
 		goto out;
 	r = list_lost_paths(txn, &copy->cid, &ret->paths);
 	if (r < 0 || ret->paths.len == 0)
@@ -346,11 +336,9 @@ static struct loss *note_loss(struct losses *losses, const struct salvage *plan,
 	uint64_t key = 0;
 	size_t i = 0;
 
-	for (size_t at = 0, n; at < plan->paths.len; at += n + 1) {
-		n = strlen((const char *)plan->paths.data + at);
-		key += hash_short(plan->paths.data + at, n) +
-		       (byte_map_get(&plan->moved, plan->paths.data + at, n) != NULL);
-	}
+	buf_each_text (path, &plan->paths)
+		key += hash_short(path, strlen(path)) +
+		       (byte_map_get(&plan->moved, path, strlen(path)) != NULL);
 	for (size_t k = 0; k < plan->n_kept; k++)
 		key += hash_short(plan->kept[k].cid.bytes, plan->kept[k].cid.len);
 	while (i < losses->n && losses->v[i].key != key)

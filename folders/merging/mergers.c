@@ -56,16 +56,14 @@ static int add_copy(const struct store_txn *txn, const struct cid *cid, bool is_
 		    struct merge_input *input)
 {
 	struct hole_list holes;
-	struct hole hole;
+	struct cid block;
 	int r = 0;
 
 	holes_list(txn, cid, &holes);
-	while (r == 0 && holes_next(&holes, &hole)) {
-		const struct block_key key = block_key_of(hole.cid, hole.cid_len);
+	while (r == 0 && holes_next_block(&holes, &block)) {
+		const struct block_key key = block_key_of(block.bytes, block.len);
 		struct hole_facts facts;
-		struct cid block;
 
-		hole_cid(&hole, &block);
 		if (holes_find(txn, &block, &facts) == 0 && facts.is_accepted)
 			r = block_marks_add(&input->holes, &key,
 					    facts.is_lost ? MERGE_HOLE_LOST : MERGE_HOLE_ACCEPTED);

@@ -216,11 +216,8 @@ static void note_move(struct moves *moves, const struct store_txn *txn, const st
 static bool takes_space(const struct store_txn *txn, const struct pin *pin,
 			const struct status_row *status)
 {
-	struct partial_copy copy;
-
 	return history_copy_of(pin, status) != HISTORY_NO_COPY ||
-	       (status->status == STATUS_PIN_ERROR && holes_get_copy(txn, &pin->cid, &copy) == 0 &&
-		copy.has_root);
+	       (status->status == STATUS_PIN_ERROR && holes_has_root(txn, &pin->cid));
 }
 
 static int add_entry(struct pass *pass, const struct retention_entry *entry)

@@ -12,9 +12,7 @@
 
 #define FEW 2
 #define NAMES_LISTED 5
-#define UNRETURNED_LISTED                                                                          \
-	20 /* Further versions are counted, and named when these have returned.                    \
-	    */
+#define UNRETURNED_LISTED 20 /* Further versions are only counted. */
 
 /* ---- after a reset ---- */
 
@@ -26,7 +24,8 @@ struct unreturned {
 	int64_t reset_ms;
 };
 
-/* Without stamps, any later edit of the name counts. */
+/* Returns whether @pin, which has @vector, includes @version. If @version has no stamps, any later
+ * edit of its name counts. */
 static bool has_returned_in(const struct unreturned *version, const struct pin *pin,
 			    const struct version_vector *vector)
 {
