@@ -213,6 +213,8 @@ problems_are() {
 	wait_for 20 status_is "$cid" pinned
 	MARK=$(printf %0240d 7)
 	lose '\.'
+	# Two blocks have that text, and the scrub itself lists only the first.
+	wait_for 30 awk 'END { exit NR != 2 }' "$M/status/damaged"
 	refused "Input/output error" ls "$F/many"
 	((${#lines[@]} > 1150))
 	cat "$F/many/${lines[9]}"
