@@ -214,7 +214,8 @@ struct consensus_sync {
 	uint64_t coming;
 	/* Number of missing blocks that no peer could provide. Their requests are retried. */
 	uint64_t lost;
-	int64_t lost_ms; /* when @lost last increased (clock_mono_ms) */
+	int64_t lost_ms;   /* when @lost last increased (clock_mono_ms) */
+	uint32_t lost_sum; /* a checksum of their CIDs, which is the same in each process */
 	/* The last merge has failed, as on a full disk, so the blocks of @coming stay missing. */
 	bool cannot_merge;
 };

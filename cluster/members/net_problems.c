@@ -99,8 +99,11 @@ static void report_exchange(struct cluster *cluster, const struct cluster_networ
 					cluster->opt.crdt->rebroadcast_interval_ms)
 		problems_add(problems, PROBLEM_NOT_SUBSCRIBED,
 			     fact_number("peer_count", net->trusted_connected));
-	if (sync.lost > 0)
-		problems_add(problems, PROBLEM_HISTORY_MISSING, fact_number("blocks", sync.wanted));
+	if (sync.lost == 0)
+		return;
+	problems_add(problems, PROBLEM_HISTORY_MISSING, fact_number("blocks", sync.wanted));
+	/* A missing block has no time. With the checksum, a dismissal covers just these blocks. */
+	problems_set_period(problems, sync.lost_sum, sync.lost_sum);
 }
 
 /* ---- pings ---- */

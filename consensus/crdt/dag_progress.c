@@ -48,6 +48,16 @@ static uint64_t estimate_unknown(struct dag *dag, const struct store_txn *txn)
 	return between > 0 ? between - 1 : 0; /* the next block is known */
 }
 
+/* The CID of a block ends with its hash. */
+static uint32_t checksum_of(const struct cid *cid)
+{
+	uint32_t sum = 0;
+
+	for (size_t i = 0; i < cid->len; i++)
+		sum = sum << 8 | cid->bytes[i];
+	return sum;
+}
+
 static void count_missing(struct dag *dag, struct consensus_sync *ret)
 {
 	const struct fetches *fs = &dag->fetches;
@@ -62,7 +72,11 @@ static void count_missing(struct dag *dag, struct consensus_sync *ret)
 		unknown = estimate_unknown(dag, txn);
 		store_read_end(txn);
 	}
+	ret->lost_sum = 0;
+	list_each_entry (struct fetch, fetch, &fs->of[FETCH_FAILED], item)
+		ret->lost_sum += checksum_of(&fetch->cid);
 	list_each_entry (struct fetch, fetch, requested, item) {
+		ret->lost_sum += fetch->again ? checksum_of(&fetch->cid) : 0;
 		lost += fetch->again;
 		coming -= fetch->again;
 	}
@@ -88,6 +102,7 @@ void dag_count(struct dag *dag, unsigned merged, unsigned failed)
 	if (now.lost > dag->state.lost)
 		dag->state.lost_ms = clock_mono_ms();
 	dag->state.lost = now.lost;
+	dag->state.lost_sum = now.lost_sum;
 	dag->state.cannot_merge = dag->full;
 	pthread_mutex_unlock(&dag->lock);
 }

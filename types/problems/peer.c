@@ -241,6 +241,11 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 	[PROBLEM_HISTORY_MISSING] = {
 		"history_missing", SEVERITY_ERROR,
 		"CRDT blocks are missing and currently unavailable: {blocks}; retrying",
+		{ { ". ", "They have changes of the pinset, so start the peers that are off" },
+		  { ". ",
+		    "If their peer was lost or reset, only those changes are gone. Then end this "
+		    "report: {command}",
+		    DISMISSES("history_missing") } },
 	},
 	[PROBLEM_STORE_UNWRITABLE] = {
 		"store_unwritable", SEVERITY_ERROR,

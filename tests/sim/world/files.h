@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 
+#include "consensus/consensus.h"
 #include "tests/sim/world/system/machine.h"
 #include "types/cid.h"
 #include "types/problem.h"
@@ -152,6 +153,9 @@ int files_check_health(struct machine *machine, struct buf *ret_problems);
 
 /* Returns whether health/problems has a problem of this @kind. */
 bool files_has_problem(struct machine *machine, enum problem_kind kind);
+
+/* Returns what state/info.json says about the CRDT history, or zeros. */
+struct consensus_sync files_read_sync(struct machine *machine);
 
 /* Appends a struct top to @ret for each kept version that health/problems names. */
 void files_list_reported(struct machine *machine, struct buf *ret);

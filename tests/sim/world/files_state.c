@@ -5,6 +5,7 @@
 
 #include "cluster/context/options.h"
 #include "cluster/import/import.h"
+#include "cluster/members/others.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/safety/dismissals.h"
@@ -296,6 +297,19 @@ static int has_problem(struct daemon *daemon, void *kind)
 bool files_has_problem(struct machine *machine, enum problem_kind kind)
 {
 	return files_call(machine, has_problem, &kind) == 1;
+}
+
+static int read_sync(struct daemon *daemon, void *ret)
+{
+	return cluster_sync(daemon->cluster, ret);
+}
+
+struct consensus_sync files_read_sync(struct machine *machine)
+{
+	struct consensus_sync sync = { 0 };
+
+	files_call(machine, read_sync, &sync);
+	return sync;
 }
 
 static int list_reported(struct daemon *daemon, void *ret)

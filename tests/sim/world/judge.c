@@ -427,6 +427,11 @@ void judge_note_forgetting(const char *name)
 	names_include(&forgetting_ever, name);
 }
 
+bool judge_had_reset(void)
+{
+	return was_any_reset;
+}
+
 static bool has_reset(void)
 {
 	each_machine (machine)

@@ -111,6 +111,9 @@ void judge_note_imported(const struct machine *machine, const struct shown *file
 /* The user of the machine has run `rm -r state`. */
 void judge_note_reset(const struct machine *machine);
 
+/* Returns whether any machine was reset in this run. */
+bool judge_had_reset(void);
+
 /* @machine, which has run alone, joins the cluster. The folders that have the name of one of the
  * cluster's get a suffix. */
 void judge_note_join(const struct machine *machine);

@@ -217,6 +217,41 @@ static void they_are_also_told_so_after_removing_the_lost_machine(void)
 	settle();
 }
 
+/* Lets @author die when alice has only the last one of its two changes. */
+static void leave_a_gap(struct machine *author, const char *path)
+{
+	uint64_t merged;
+
+	unplug(author);
+	for (int i = 0; i < 2; i++) {
+		save(author, path);
+		wait_for(2 * MINUTE);
+	}
+	merged = files_read_sync(alice).merged;
+	network_set_delay(200 * MILLISECOND);
+	plug_in(author);
+	while (files_read_sync(alice).merged == merged)
+		wait_for(20 * MILLISECOND);
+	destroy_machine(author);
+	wait_for(3 * MINUTE);
+	if (!files_has_problem(alice, PROBLEM_HISTORY_MISSING))
+		wrong("alice should report the gap");
+}
+
+static void the_report_of_a_gap_in_the_history_can_be_dismissed_until_the_next_gap(void)
+{
+	share_a_folder(3);
+	leave_a_gap(bob, "work/report.txt");
+	if (files_dismiss(alice, "history_missing") < 0)
+		wrong("alice cannot end the report");
+	stop(alice);
+	start(alice);
+	wait_for(3 * MINUTE);
+	if (files_has_problem(alice, PROBLEM_HISTORY_MISSING))
+		wrong("the report should stay dismissed");
+	leave_a_gap(carol, "home/list.txt");
+}
+
 const struct scenario report_scenarios[] = {
 	SCENARIO(a_laptop_reports_that_its_only_holder_does_not_receive_its_change),
 	SCENARIO(a_change_is_not_stored_until_a_kubo_confirms_its_copy),
@@ -231,5 +266,6 @@ const struct scenario report_scenarios[] = {
 	SCENARIO(an_interrupted_upload_is_not_reported_as_a_loss),
 	SCENARIO(survivors_that_have_never_met_are_told_to_add_an_address),
 	SCENARIO(they_are_also_told_so_after_removing_the_lost_machine),
+	SCENARIO(the_report_of_a_gap_in_the_history_can_be_dismissed_until_the_next_gap),
 	{ NULL },
 };

@@ -644,10 +644,23 @@ static const char *problem_of(struct machine *machine)
 	return problems.len > 0 ? (const char *)problems.data : NULL;
 }
 
+/* Returns whether the CRDT blocks that @machine lacks are gone with a disk or a pinset. */
+static bool has_lasting_gap(struct machine *machine)
+{
+	const struct consensus_sync own = files_read_sync(machine);
+
+	each_machine (other)
+		if (is_member(other) && files_read_sync(other).lost_sum != own.lost_sum)
+			return false;
+	return own.lost > 0 && (losses_are_possible() || judge_had_reset());
+}
+
 static int check_no_problem(struct machine *machine)
 {
 	const char *problem = problem_of(machine);
 
+	if (problem && has_lasting_gap(machine))
+		files_dismiss(machine, "history_missing");
 	if (problem)
 		return err_set(&obstacle, -EAGAIN, "%s says: %s", machine->name, problem);
 	if (reports_miss_copies(machine))
