@@ -16,6 +16,7 @@
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/record_ages.h"
+#include "tests/sim/world/reports.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -100,6 +101,7 @@ WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, 
 		need(pinset_decode(&pin, &decoded, NULL) == 0);
 		if (decoded.max_depth != PIN_DEPTH_DIRECT)
 			blocks_visit_tree(&root, check_block, &root);
+		reports_note_pinned(&root);
 		keeping_note_complete(&decoded, row->since_ns);
 		pin_deinit(&decoded);
 		each_item (struct cid, left, &left_by_reset[fiber_machine()->index])

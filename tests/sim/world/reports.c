@@ -26,7 +26,7 @@ struct subject {
 	int64_t changed_ns;
 	bool is_settled; /* Its grace period was over before the reports. */
 	unsigned holders;
-	unsigned having;       /* the machines that had a copy at either look */
+	unsigned having;       /* the machines that had a copy at a look or in between */
 	unsigned counted[2];   /* the holders that count, by enum query */
 	unsigned n_counted[2]; /* the number that the report shows */
 };
@@ -61,6 +61,13 @@ static int note_copies(struct daemon *daemon, void *arg)
 			subject->having |= 1u << fiber_machine()->index;
 	store_read_end(txn);
 	return 0;
+}
+
+void reports_note_pinned(const struct cid *cid)
+{
+	each_item (struct subject, subject, &subjects)
+		if (cid_equal(&subject->cid, cid))
+			subject->having |= 1u << fiber_machine()->index;
 }
 
 static int has_all_copies(struct daemon *daemon, void *arg)

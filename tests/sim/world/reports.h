@@ -4,14 +4,19 @@
  * pinfs has no copy that counts either.
  *
  * The judge looks into the holders before and after a report, and holds only that against the
- * report which was so both times. A violation ends the run. Only the director calls the functions.
+ * report which was so all the time. A violation ends the run. Only the director calls the
+ * functions, unless stated otherwise.
  */
 #pragma once
 
 #include "tests/sim/world/system/machine.h"
+#include "types/cid.h"
 
 /* A report may take this long to notice that a holder has not received a pin, or has no Kubo. */
 #define REPORTS_GRACE (30 * SECOND)
+
+/* A thread of a peer calls this when the pin @cid becomes `pinned` there. */
+void reports_note_pinned(const struct cid *cid);
 
 /* Makes the queries of status/copies, status/missing and the web page on the running @reader, and
  * checks the rule. Returns the number of copies that rightly did not count. */
