@@ -37,8 +37,8 @@ struct folder {
 	const struct cid *cid;
 	struct hole_list holes;
 	bool has_root;
-	bool is_cut;         /* @holes are not all. */
-	bool is_settled;     /* The copy is usable, and no reachable machine has a missing file. */
+	bool is_cut;     /* @holes are not all. */
+	bool is_settled; /* files/ shows the copy, and no reachable machine has a missing file. */
 	unsigned n_machines; /* The machines with the other files, or 0 if that is unknown. */
 	const struct peerid *awaited; /* the first of @n_awaited members */
 	size_t n_awaited;
@@ -154,6 +154,15 @@ static int report_folder(struct report *report, struct folder *folder)
 	return r < 0 ? r : report_files(report, folder, PROBLEM_FILES_AWAITED);
 }
 
+/* Returns whether this peer has had the root @cid, which is lost. No earlier version is shown in
+ * its place, so the name cannot be used until the user removes it, or that version expires. */
+static bool has_rotten_root(const struct store_txn *txn, const struct cid *cid)
+{
+	struct hole_facts root;
+
+	return holes_find(txn, cid, &root) == 0 && root.was_present && root.is_lost;
+}
+
 static int report_present(void *arg, const struct partial_copy *copy)
 {
 	struct folder folder = { .cid = &copy->cid, .has_root = copy->has_root };
@@ -162,7 +171,8 @@ static int report_present(void *arg, const struct partial_copy *copy)
 
 	holes_list(report->txn, &copy->cid, &folder.holes);
 	verdicts_describe(report->cluster, &copy->cid, &members);
-	folder.is_settled = copy->is_usable && !members.is_offered && members.n_whole == 0;
+	folder.is_settled = (copy->is_usable || has_rotten_root(report->txn, &copy->cid)) &&
+			    !members.is_offered && members.n_whole == 0;
 	folder.n_machines = copy->is_surveyed ? 1 + members.n_whole + members.n_usable : 0;
 	folder.is_cut = copy->n_holes > HOLES_MAX;
 	folder.awaited = members.awaited;

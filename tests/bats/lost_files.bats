@@ -153,6 +153,25 @@ problems_are() {
 	diff -r good/docs "$D"
 }
 
+@test "the report says how to go on from an earlier version if the first block of a folder is lost" {
+	local versions
+	mkdir "$D"
+	echo fine >"$D/other"
+	sync "$D"
+	touch "$D/$MARK"
+	sync "$D"
+	restart
+	lose '\.'
+	wait_for 30 grep 'an earlier version in files/docs~versions' "$M/health/problems"
+	(cd "$M" && eval "$(jq -r '.[] | select(.kind == "files_missing").remedies[-1].command' health/problems.json)")
+	versions=("$D"~versions/*/other)
+	cp -a "${versions[0]%/other}" "$D"
+	echo new >"$D/new"
+	sync "$D"
+	[ "$(<"$D/other")" = fine ]
+	wait_for 30 grep '^1/1 .* docs$' "$M/status/copies"
+}
+
 @test "a missing file can be removed, renamed and replaced, and heals under its new name" {
 	local name
 	for name in a b c d e f g; do

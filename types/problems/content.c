@@ -101,7 +101,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "Otherwise see docs/recovery.md#missing-files", .unless = "path" },
 		  { ". ",
 		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
-		    "`cp -a` if you have a backup. If a folder still lists files, move them out first",
+		    "`cp -a` if you have a backup{if whole}, or an earlier version in "
+		    "{path}~versions{end}. If a folder still lists files, move them out first",
 		    .command = "rm -r {path:word}", .when = "path",
 		    .page = "otherwise delete these entries in \"Files\", and upload them again if "
 			    "you have a backup. If a folder still lists files, move them out first",
