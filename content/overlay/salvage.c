@@ -47,22 +47,23 @@ static int salvage_entry(struct pass *pass, struct lost_entry *lost);
 
 /* ---- one hole ---- */
 
-/* Sets @ret to the earlier entry, or to its whole database. */
-static int read_loser(struct build *build, struct earlier *earlier, struct loser *ret)
+/* Sets @ret to the earlier entry, or to its whole database, under the @name of the hole. */
+static int read_loser(struct build *build, struct entry_name name, struct earlier *earlier,
+		      struct loser *ret)
 {
-	struct loser database = { .stem = unit_stem_of(earlier->name) };
+	struct loser database = { .stem = unit_stem_of(name) };
 	int r = 0;
 
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
 		struct entry_name file;
 
-		r = unit_file_name(build, database.stem, i, &file);
+		r = unit_file_name(build, unit_stem_of(earlier->name), i, &file);
 		if (r == 1)
 			r = stamped_find(&earlier->parent, file, &database.unit.files[i]);
 	}
 	if (r >= 0)
 		r = unit_is_database(build, &database.unit);
-	*ret = r == 1 ? database : (struct loser){ earlier->name, { { earlier->entry } } };
+	*ret = r == 1 ? database : (struct loser){ name, { { earlier->entry } } };
 	return r < 0 && !block_is_missing(r) ? r : 0;
 }
 
@@ -126,7 +127,7 @@ static int copy_earlier(struct pass *pass, struct lost_entry *lost, struct earli
 		    has_same_link(&earlier->entry, &lost->entry) ||
 		    is_outdated(pass->salvage, sources, i))
 			continue;
-		r = read_loser(pass->stamping->build, earlier, &loser);
+		r = read_loser(pass->stamping->build, lost->name, earlier, &loser);
 		if (r == 0)
 			r = is_usable(pass, &loser);
 		if (r < 0)

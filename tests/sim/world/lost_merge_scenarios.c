@@ -330,6 +330,25 @@ static void a_lost_folder_that_a_merge_has_renamed_is_brought_back(void)
 	expect_readable(theirs);
 }
 
+static void the_earlier_content_of_a_moved_file_comes_back_beside_its_hole(void)
+{
+	const int plan = share_a_folder(2);
+	struct cid block;
+
+	save(alice, "trip/plan.txt");
+	save(alice, "trip/old/photo");
+	settle();
+	move_file(alice, "trip/plan.txt", "trip/old/draft.txt");
+	settle();
+	block = block_of(alice, "trip/old/draft.txt");
+	destroy_block(&block);
+	notice_damage();
+	await_name(alice, "trip/old", "draft.conflict-");
+	settle();
+	expect_readable(plan);
+	expect_conflicts(1);
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -346,5 +365,6 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(
 	    the_only_survivor_replaces_a_root_that_never_arrived_without_waiting_for_an_expiry),
 	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
+	SCENARIO(the_earlier_content_of_a_moved_file_comes_back_beside_its_hole),
 	{ NULL },
 };

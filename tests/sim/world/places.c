@@ -32,7 +32,7 @@ struct rename {
 static struct buf namings, renames, exempt_names, hole_paths;
 
 static struct buf agreed_names, used_names, namesakes;
-static struct buf earlier_namings; /* struct naming: those by users, of earlier periods */
+static struct buf all_namings;     /* struct naming, of all periods */
 static struct buf earlier_renames; /* struct rename, of earlier periods */
 
 /* A lost base can be a conflict copy inside its own folder. Its files are then conflict copies of
@@ -77,6 +77,14 @@ const struct buf *places_ever_used(void)
 
 /* ---- recording ---- */
 
+static bool has_had_path(int write, const char *rest)
+{
+	each_item (const struct naming, naming, &all_namings)
+		if (naming->write == write && strcmp(naming->place.rest, rest) == 0)
+			return true;
+	return false;
+}
+
 void places_add(const struct machine *machine, int write, const char *path)
 {
 	const struct naming naming = { .write = write,
@@ -84,6 +92,8 @@ void places_add(const struct machine *machine, int write, const char *path)
 				       .machine = machine };
 
 	item_add(&namings, &naming);
+	if (!has_had_path(write, naming.place.rest))
+		item_add(&all_namings, &naming);
 	names_include(&used_names, naming.place.top);
 }
 
@@ -335,11 +345,33 @@ static bool is_exempt(const struct place *place)
 	return places_is_among(&exempt_names, place->top) || places_has_hole(place);
 }
 
-static bool has_had_path(const struct buf *history, int write, const struct place *place)
+/* Returns whether the move of a file or its folder from @from to @to leads from a path of @write to
+ * @rest. */
+static bool move_leads_to(const char *from, const char *to, int write, const char *rest)
 {
-	each_item (const struct naming, naming, history)
-		if (naming->write == write && strcmp(naming->place.rest, place->rest) == 0)
-			return true;
+	size_t n_from = strlen(from), n_to = strlen(to);
+	char former[2 * NAME_BYTES];
+
+	while (n_from > 0 && n_to > 0 && from[n_from - 1] == to[n_to - 1]) {
+		n_from--;
+		n_to--;
+	}
+	if (strncmp(rest, to, n_to) != 0)
+		return false;
+	snprintf(former, sizeof(former), "%.*s%s", (int)n_from, from, rest + n_to);
+	return has_had_path(write, former);
+}
+
+/* The earlier content of a hole follows that hole through a move. */
+static bool is_beside_moved_hole(int write, const struct place *place)
+{
+	if (!place->is_copy || !places_has_hole(place))
+		return false;
+	each_item (const struct naming, from, &all_namings)
+		each_item (const struct naming, to, &all_namings)
+			if (from->write == to->write && from->write != REMOVAL &&
+			    move_leads_to(from->place.rest, to->place.rest, write, place->rest))
+				return true;
 	return false;
 }
 
@@ -379,8 +411,8 @@ static void check_file(const struct shown *file, bool (*follows)(int later, int 
 	}
 	if (is_named && is_new && has_concurrent_write(file->write, &place, follows))
 		tally(RULE_CONFLICT);
-	else if (is_exempt(&place) && (has_had_path(&namings, file->write, &place) ||
-				       has_had_path(&earlier_namings, file->write, &place)))
+	else if ((is_exempt(&place) && has_had_path(file->write, place.rest)) ||
+		 is_beside_moved_hole(file->write, &place))
 		tally(NAME_NEEDED);
 	else if (!is_named)
 		wrong("write %d is at %s, where no user has put it", file->write, file->path);
@@ -415,9 +447,6 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 			 !strpbrk(entry->path, "/~"))
 			check_folder(entry->path);
 	}
-	each_item (const struct naming, naming, &namings)
-		if (naming->machine)
-			item_add(&earlier_namings, naming);
 	buf_reset(&namings);
 	need(buf_append(&earlier_renames, renames.data, renames.len) == 0);
 	buf_reset(&renames);
