@@ -164,8 +164,8 @@ static void explain_loss(struct fetch *fetch, const struct hole *hole)
 	quote_line(hole->path, hole->path_len, path, sizeof(path));
 	err_set(
 	    &obstacle, -EIO,
-	    "no machine has %s%s%s: status/damaged lists such files, which archive/heal can bring "
-	    "back from another archive; for other content, see status/missing",
+	    "no machine has %s%s%s: heal or remove the files in status/damaged. Earlier versions "
+	    "lack them until they expire; see docs/recovery.md#an-incomplete-snapshot",
 	    hole->path_len > 0 ? "all of '" : "some of its blocks", path,
 	    hole->path_len > 0 ? "'" : "");
 	archive_save_suggest(fetch->save, &obstacle);
