@@ -86,6 +86,25 @@ static bool is_freshly_pinned(const struct cluster *cluster, const struct store_
 	       status.since_ns > kubo.since_ns;
 }
 
+/* Returns whether this peer, or any holder if this peer is none, has yet to end its first attempt.
+ * The failure of another holder decides nothing then: a Go peer or an earlier release fails at a
+ * hole just before that attempt passes it. */
+static bool awaits_first_attempt(const struct cluster *cluster, const struct store_txn *txn,
+				 uint64_t serial, const struct pin *pin,
+				 struct cluster_replies *replies)
+{
+	struct rpc_pin_info info;
+	struct status_row own;
+
+	if (cluster_is_holder(cluster, pin, &cluster->opt.self))
+		return confirms_soon(cluster, pin) && status_get(txn, serial, &own) == 0 &&
+		       own.status == STATUS_PIN_QUEUED && own.attempts == 0 && own.error_len == 0;
+	for (size_t at = 0; replies_next(replies, &pin->cid, NULL, &at, &info);)
+		if (info.status == STATUS_PINNING && info.attempts == 0)
+			return true;
+	return false;
+}
+
 /* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno, such as
  * NOT_RECEIVED. @replies has the statuses of the other peers; with NULL, only this peer counts.
  * With @may_keep, this peer stores a version that lacks holders, which gives SAFE_IF_INTACT. */
@@ -110,6 +129,9 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
 	if (r == 0)
 		r = cluster_copies(folders->cluster, txn, &row, &pin, replies, &copies);
+	if (r == 0 && replies && (statuses & 1u << STATUS_PIN_ERROR) &&
+	    awaits_first_attempt(folders->cluster, txn, row.serial, &pin, replies))
+		reason[0] = '\0';
 	if (!*reason && copies.by_state[COPY_UNCONFIRMED] > 0 &&
 	    !confirms_soon(folders->cluster, &pin))
 		snprintf(reason, sizeof(reason),

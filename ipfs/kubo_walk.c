@@ -355,6 +355,7 @@ static void take_failure(struct step *step, int status, const struct err *e)
 		queue_step(step, SOURCE_REMOTE);
 	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base ||
 		   (call->opt.sink && (status == -EFBIG || status == -EREMOTEIO))) {
+		call->opt.expects_holes |= is_late && call->opt.passes_late;
 		call->n_failures += is_late;
 		call->failed_ms = is_late ? clock_mono_ms() : call->failed_ms;
 		give_up(step, status, e);

@@ -77,6 +77,7 @@ struct kubo_walk_options {
 	const struct block_marks *holes;
 	/* No missing block but the root ends a search, and none is damage (kubo_damage.h). */
 	bool expects_holes;
+	bool passes_late; /* The walk expects holes once a block has used up its patience. */
 	/* It is called at most twice a second while blocks end, and may be NULL. */
 	kubo_progress progress;
 	struct kubo_walk_sink *sink; /* for KUBO_WALK_COPY, and otherwise NULL */

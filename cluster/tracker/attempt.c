@@ -529,7 +529,7 @@ static bool needs_survey(const struct op *op)
 	       (!cid_defined(&op->holes.frame) || !cid_equal(&op->check.base.cid, &op->cid));
 }
 
-/* Returns whether the fetch also passes blocks that the members have not denied. */
+/* Returns whether the fetch also passes blocks that are neither denied nor late. */
 static bool expects_holes(const struct op *op)
 {
 	const enum op_passing passing = op->holes.passing;
@@ -547,6 +547,7 @@ static void start_walk(struct op *op)
 	opt.progress = on_walk_progress;
 	opt.holes = op->check.known_holes;
 	opt.expects_holes = expects_holes(op);
+	opt.passes_late = op->holes.passing != PASSES_NONE;
 	op->holes.is_walking = true;
 	check_started(
 	    op, copy_check_walk(op->tracker, &opt, &op->check.base, on_fetched, op, &op->call));
