@@ -1,4 +1,4 @@
-/* The table meta has one row with the bulletin, and an index of its holes. */
+/* The table meta has one row with the bulletin, and an index of its holes and copies. */
 #include "store/hearsay.h"
 
 #include <errno.h>
@@ -12,6 +12,11 @@
 struct block_key {
 	char prefix[sizeof(KEY) - 1];
 	uint8_t hash[HASH_BYTES];
+};
+
+struct copy_key {
+	struct block_key root;
+	char suffix;
 };
 
 struct heard_row {
@@ -36,6 +41,11 @@ static struct block_key key_of_entry(uint64_t entry)
 	memcpy(key.prefix, KEY, sizeof(key.prefix));
 	memcpy(key.hash, &entry, sizeof(entry));
 	return key;
+}
+
+static struct copy_key copy_key_of(const struct cid *cid)
+{
+	return (struct copy_key){ key_of(cid), 'c' };
 }
 
 struct bulletin hearsay_get(const struct store_txn *txn)
@@ -75,7 +85,11 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 
 	if (r == 0 && bulletin.len > 0)
 		r = meta_put(txn, KEY, bulletin.data, bulletin.len);
-	while (r == 0 && bulletin_next_copy(&bulletin, &copy))
+	while (r == 0 && bulletin_next_copy(&bulletin, &copy)) {
+		const struct copy_key copy_key = copy_key_of(&copy.cid);
+
+		if (copy.has_root)
+			r = meta_put_row(txn, val_of(&copy_key, sizeof(copy_key)), val_of("", 0));
 		while (r == 0 && bulletin_next_hole(&copy.holes, &hole)) {
 			const struct heard_row row = { hole.was_present, hole.is_accepted,
 						       hole.is_lost };
@@ -86,7 +100,19 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 			if (r == 0)
 				r = meta_put_row(txn, val_of(&entry, sizeof(entry)), val_of("", 0));
 		}
+	}
 	return r;
+}
+
+bool hearsay_has_copy(const struct store_txn *txn, const struct cid *cid)
+{
+	struct copy_key key;
+	MDB_val val;
+
+	if (hearsay_get(txn).len == 0)
+		return false;
+	key = copy_key_of(cid);
+	return meta_get_row(txn, val_of(&key, sizeof(key)), &val) == 0;
 }
 
 int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret)

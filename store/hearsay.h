@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - Hearsay is no partial copy, and no function of holes.h sees it. It only changes what programs
- *   and reports are shown, and is never passed on.
+ *   and reports are shown, and how an ordinary pin is fetched. It is never passed on.
  * - It can be outdated, so a read fails only after a search for the block.
  *
  * Any thread may read; only the writer thread writes. The layout is in docs/dev/formats.md.
@@ -19,6 +19,9 @@ struct bulletin hearsay_get(const struct store_txn *txn);
 
 /* Replaces the hearsay by @bulletin, which must not point into the store. Returns 0 or -errno. */
 int hearsay_put(struct store_txn *txn, struct bulletin bulletin);
+
+/* Returns whether a member has a partial copy of @cid, which includes the root. */
+bool hearsay_has_copy(const struct store_txn *txn, const struct cid *cid);
 
 /* Works like holes_find, but returns 1 with the facts of a hole that only the hearsay has. */
 int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret);

@@ -8,6 +8,7 @@
 #include "cluster/members/survey.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/pins/verdict_rules.h"
+#include "cluster/tracker/mending.h"
 #include "ipfs/block_marks.h"
 #include "store/hearsay.h"
 #include "store/pinset.h"
@@ -242,6 +243,8 @@ static void on_stored(struct tracker_batch *batch, int status)
 	struct bulletins *bulletins = container_of(batch, struct bulletins, batch);
 	const struct cluster *cluster = bulletins->cluster;
 
+	if (!cluster->closing)
+		mending_note_hearsay(cluster->tracker);
 	if (cluster->hooks.holes_changed && !cluster->closing)
 		cluster->hooks.holes_changed(cluster->hooks.arg);
 	end_fetch(bulletins, status);

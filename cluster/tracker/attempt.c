@@ -45,7 +45,14 @@ static void explain_timeout(const struct op *op, struct err *e)
 	    op->interrupt == INTERRUPT_PREEMPT ? "; retrying later with a longer timeout" : "";
 	long long waited_s = (clock_mono_ms() - op->progress_ms) / 1000;
 
-	if (events->is_private && events->is_private(events->arg) && may_be_outside(op))
+	if (op->holes.is_heard && op->holes.passing == PASSES_NONE)
+		err_set(e, -ETIMEDOUT,
+			"context canceled: content not found within %lld s; another peer has lost "
+			"blocks of this pin, and this Kubo takes only a whole copy. Bring back "
+			"what status/damaged lists on that peer, as with archive/heal. Otherwise "
+			"copy the readable files into files/, and remove this pin",
+			waited_s);
+	else if (events->is_private && events->is_private(events->arg) && may_be_outside(op))
 		err_set(e, -ETIMEDOUT,
 			"content not found within %lld s; the cluster is private, so Kubo fetches "
 			"nothing from other nodes, not even from origins. Add the content to the "
@@ -572,8 +579,9 @@ static void start_pinning(struct op *op)
 	/* pin/add fetches missing blocks even with offline=true, so only a walk can stay local. */
 	op->is_local = admission == ADMIT_LOCAL ||
 		       (op->kind == OP_HANDOVER && atomic_load(&op->tracker->no_copies));
-	walks =
-	    op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid) || op->was_listed;
+	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid) ||
+		op->was_listed ||
+		(op->holes.passing != PASSES_NONE && partial_may_copy(op->tracker));
 	if (walks) {
 		if (!op->was_listed)
 			verified_expect_pin(op->tracker, &op->cid);

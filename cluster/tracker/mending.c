@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "store/hearsay.h"
 #include "util/clock.h"
 
 #define STALL_MS 5000     /* A walk that gets nothing for this time asks the members. */
@@ -177,6 +178,38 @@ static void retry_filled(struct tracker *tracker)
 		tracker->mending.retries_next = tracker->partials.history_is_due = true;
 	retry(tracker, txn, cid);
 	cid->len = 0;
+	store_read_end(txn);
+}
+
+static void retry_heard(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+{
+	struct partial_copy own;
+	struct status_row status;
+	const struct op *op;
+	struct pin_row row;
+
+	if (partial_read(txn, cid, &own) || pinset_find(txn, cid, &row) < 0 ||
+	    pinset_decode(&row, &tracker->pin, NULL) < 0 || verified_is_version(&tracker->pin) ||
+	    status_get(txn, row.serial, &status) < 0)
+		return;
+	op = ops_find(tracker, false, row.serial);
+	if (op && !op->holes.is_heard)
+		tracker_restart_fetch(tracker, cid);
+	if (status.status == STATUS_PIN_ERROR)
+		tracker_recover(tracker, cid);
+}
+
+void mending_note_hearsay(struct tracker *tracker)
+{
+	struct bulletin_copy copy;
+	struct store_txn *txn;
+
+	if (tracker->closing || !partial_may_copy(tracker) ||
+	    store_read(tracker->opt.store, &txn) < 0)
+		return;
+	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &copy);)
+		if (copy.has_root)
+			retry_heard(tracker, txn, &copy.cid);
 	store_read_end(txn);
 }
 

@@ -27,5 +27,9 @@ struct tracker_mending {
 /* Starts the questions and the checks that are due. Call it after runtime_schedule. */
 void mending_continue(struct tracker *tracker);
 
+/* Restarts each pin/add that waits for a pin of which the hearsay (store/hearsay.h) has a partial
+ * copy, and retries such a pin if it has failed. Call it after the hearsay has changed. */
+void mending_note_hearsay(struct tracker *tracker);
+
 /* Starts the retries that were requested. Call it each second. */
 void mending_tick(struct tracker *tracker);

@@ -139,6 +139,7 @@ struct op_holes {
 	/* These fields are set when the operation is created. */
 	enum op_passing passing;
 	bool is_partial; /* The store has a survey of the copy. */
+	bool is_heard;   /* The pin is ordinary, and a member has a partial copy of it. */
 	bool was_whole;
 	/* This peer may never have had some blocks, which a check would take for damage. */
 	bool needs_fetch;

@@ -278,6 +278,11 @@ bool partial_may_frame(const struct tracker *tracker, bool is_version)
 	return is_version || tracker->space.state.guarded;
 }
 
+bool partial_may_copy(const struct tracker *tracker)
+{
+	return partial_may_frame(tracker, false) && !tracker_unpin_refusal(tracker);
+}
+
 static void bad_cid(const struct kubo_bad_block *bad, struct cid *ret)
 {
 	if (cid_parse(bad->cid, strlen(bad->cid), ret, NULL) < 0)

@@ -69,6 +69,9 @@ bool partial_is_only_damaged(const struct store_txn *txn, const struct cid *cid)
  * as they are. */
 bool partial_may_frame(const struct tracker *tracker, bool is_version);
 
+/* Returns whether this peer can take over a member's partial copy of an ordinary pin. */
+bool partial_may_copy(const struct tracker *tracker);
+
 /* Adds the listed bad blocks of @result to @set. Returns 0 or an error of block_marks_add. */
 int partial_add_holes(const struct kubo_walk_result *result, struct block_marks *set);
 

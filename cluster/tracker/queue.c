@@ -7,6 +7,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/sync_failure.h"
+#include "store/hearsay.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -83,6 +84,8 @@ static enum op_passing passing_of(const struct op *op, const struct version_info
 {
 	if (op->holes.is_partial)
 		return is_automatic ? PASSES_LATE : PASSES_DENIED_OR_LATE;
+	if (op->holes.is_heard && partial_may_copy(op->tracker))
+		return PASSES_DENIED_OR_LATE;
 	if (op->folder == 0 || op->kind != OP_PIN)
 		return PASSES_NONE;
 	if (peerid_equal(&version->author, &op->tracker->opt.self) &&
@@ -114,6 +117,7 @@ static void describe_holes(struct op *op, const struct store_txn *txn,
 				 ? !partial_is_only_damaged(txn, &op->cid)
 				 : record->is_provisional;
 	holes->is_partial = copy.is_surveyed;
+	holes->is_heard = !is_version && op->kind == OP_PIN && hearsay_has_copy(txn, &op->cid);
 	holes->passing = passing_of(op, version, is_automatic);
 	if (partial_pin(&copy) == &copy.frame)
 		cid_copy(&holes->frame, &copy.frame);

@@ -44,7 +44,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"copies kept in Kubo for a long time because the peers they are allocated to "
 		"have not pinned them yet: {copies}",
 		{ { "; ", "see ipfs/kept, and status/<cid>.json for the reason",
-		    .kind = REMEDY_SHOW_PEERS } },
+		    .kind = REMEDY_SHOW_PEERS },
+		  { "; ", "if they do not find the content, check the copies here: {command}",
+		    .command = "echo fast > ipfs/scrub" } },
 	},
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
@@ -199,7 +201,13 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"automatic garbage collections wait, because they would delete the intact content "
 		"below a missing block. They resume when that block is back, when its file or "
 		"folder is removed, or when room runs out",
-		{ { "; ", "status/damaged has the paths" } },
+		{ { "; ", "status/damaged has the paths" },
+		  { ". ",
+		    "A handover waits too. If the block is gone for good, and its pin has to "
+		    "stay, run `{command}`, which {harm}",
+		    .command = "echo 1 > ipfs/gc",
+		    DESTROYS("deletes the content below that block, and this machine's own "
+			     "copies of removed folders") } },
 	},
 	[PROBLEM_COLLECTION_SLOW] = {
 		"collection_slow", SEVERITY_NOTICE,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/pins/change.h"
 #include "cluster/pins/verdicts.h"
 #include "cluster/tracker/tracker.h"
 #include "daemon/daemon_internal.h"
@@ -552,7 +553,110 @@ static void an_offline_laptop_hashes_its_new_blocks_right_before_it_drops_its_lo
 	expect_file("trip/hotel.txt", hotel);
 }
 
+/* ---- ordinary pins ---- */
+
+/* A folder with two entries. */
+struct album {
+	struct cid root, lost, intact;
+};
+
+static struct cid store_on_alice(uint64_t codec, const void *data, size_t n)
+{
+	struct cid cid;
+
+	cid_of_block(codec, data, n, &cid);
+	need(node_store(node_of(alice), &cid, data, n));
+	return cid;
+}
+
+/* Appends a link of dag-pb, whose name is one letter. */
+static void append_link(struct buf *block, const struct cid *cid, char name)
+{
+	need(buf_printf(block, "\x12%c\x0a%c", (int)cid->len + 5, (int)cid->len) == 0 &&
+	     buf_append(block, cid->bytes, cid->len) == 0 &&
+	     buf_printf(block, "\x12\x01%c", name) == 0);
+}
+
+/* Sets up alice alone, with a pin of so many @copies that has lost a block of @codec unnoticed.
+ */
+static struct album pin_a_damaged_album(int copies, uint64_t codec)
+{
+	static const uint8_t folder[] = { 0x0a, 0x02, 0x08, 0x01 };
+	struct cluster_request *rq = cluster_change_new(1);
+	struct buf block = BUF_INIT(0);
+	struct album album;
+
+	set_up_cluster(1);
+	album.lost = store_on_alice(codec, folder, sizeof(folder));
+	album.intact = store_on_alice(CODEC_RAW, "b", 1);
+	append_link(&block, &album.lost, 'a');
+	append_link(&block, &album.intact, 'b');
+	need(rq && buf_append(&block, folder, sizeof(folder)) == 0);
+	album.root = store_on_alice(CODEC_DAG_PB, block.data, block.len);
+	buf_deinit(&block);
+	cid_copy(&rq->items[0].pin.cid, &album.root);
+	rq->items[0].pin.replication_min = rq->items[0].pin.replication_max = copies;
+	need(files_request(alice, rq) == 0);
+	wait_for(MINUTE);
+	destroy_block(&album.lost);
+	return album;
+}
+
+static void expect_bob_to_protect(const struct cid *block)
+{
+	node_mark_pinned(node_of(bob));
+	if (!node_copy(node_of(bob), block)->is_pinned || !collect_garbage(bob))
+		wrong("bob should pin the file, and be able to collect garbage");
+}
+
+static void a_new_holder_copies_all_around_the_hole_of_an_ordinary_pin(void)
+{
+	const struct album album = pin_a_damaged_album(-1, CODEC_RAW);
+
+	notice_damage();
+	wait_for(2 * MINUTE);
+	add_member(bob, HOLDER);
+	wait_for(MINUTE);
+	expect_bob_to_protect(&album.intact);
+	return_block(alice, &album.lost);
+	wait_for(5 * MINUTE);
+	expect_bob_to_protect(&album.lost);
+	if (files_has_problem(bob, PROBLEM_PINS_FAILED))
+		wrong("the pin should be healed");
+}
+
+static void a_removed_machine_hands_over_an_ordinary_pin_with_a_hole(void)
+{
+	const struct album album = pin_a_damaged_album(1, CODEC_RAW);
+
+	add_member(bob, HOLDER);
+	wait_for(MINUTE);
+	remove_peer(alice, alice);
+	expect_handover_after(10 * MINUTE, alice, false);
+	scrub(alice);
+	expect_handover_after(5 * MINUTE, alice, true);
+	expect_bob_to_protect(&album.intact);
+}
+
+static void an_ordinary_pin_with_a_lost_subfolder_is_handed_over_after_a_collection(void)
+{
+	const struct album album = pin_a_damaged_album(1, CODEC_DAG_PB);
+
+	notice_damage();
+	add_member(bob, HOLDER);
+	wait_for(2 * MINUTE);
+	remove_peer(alice, alice);
+	expect_handover_after(5 * MINUTE, alice, false);
+	expect_bob_to_protect(&album.intact);
+	need(files_has_problem(alice, PROBLEM_COLLECTION_WAITS));
+	collect_through_peer(alice);
+	expect_handover_after(5 * MINUTE, alice, true);
+}
+
 const struct scenario hole_scenarios[] = {
+	SCENARIO(an_ordinary_pin_with_a_lost_subfolder_is_handed_over_after_a_collection),
+	SCENARIO(a_new_holder_copies_all_around_the_hole_of_an_ordinary_pin),
+	SCENARIO(a_removed_machine_hands_over_an_ordinary_pin_with_a_hole),
 	SCENARIO(an_offline_laptop_hashes_its_new_blocks_right_before_it_drops_its_log),
 	SCENARIO(a_new_folder_with_a_lost_root_leaves_the_name_to_its_namesake),
 	SCENARIO(survivors_that_have_never_met_connect_to_each_other),
