@@ -11,18 +11,15 @@
 #define META_RESET "reset_generation"
 #define MARKED_UNPINS_MAX 4096 /* A reset has to stay quick, and to work on a nearly full disk. */
 
-/* Gives a record to each version that no other peer has, so that it is reported after the reset,
- * and can be restored. */
+/* Gives a record to each version that this peer has only to hand it over. That may be the only
+ * copy, so the version is reported unless it returns after the reset, and can be restored. */
 static int record_unshared(struct store_txn *txn)
 {
-	struct note_place place = { 0 };
-	struct pin_row row;
-	struct note note;
+	struct status_place place = { .handover = 1 }; /* The pins without a copy come before. */
 	int r = 0;
 
-	while (r == 0 && notes_next(txn, NOTE_UNSHARED, NULL, &place, &note) == 0)
-		if (pinset_find(txn, &note.cid, &row) == 0)
-			r = records_open_unshared(txn, row.serial);
+	while (r == 0 && status_next(txn, STATUS_REMOTE, &place) == 0)
+		r = records_open_unshared(txn, place.serial);
 	return r;
 }
 

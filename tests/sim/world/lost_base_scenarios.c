@@ -309,6 +309,21 @@ static void a_reset_keeps_the_changes_that_no_holder_has_copied(void)
 	expect_file("trip/hotel.txt", hotel);
 }
 
+static void a_reset_keeps_the_change_of_a_laptop_that_has_been_offline_for_months(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	look(bob, "trip/plan.txt");
+	unplug(bob);
+	sleep_for(60 * DAY);
+	save(bob, "trip/hotel.txt");
+	wait_for(MINUTE);
+	reset_state(bob);
+	wait_for(MINUTE);
+	settle();
+}
+
 const struct scenario lost_base_scenarios[] = {
 	SCENARIO(changes_whose_base_has_expired_move_onto_the_present_version),
 	SCENARIO(changes_whose_base_has_expired_follow_a_rename_of_their_folder),
@@ -326,5 +341,6 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(a_renamed_folder_gets_the_files_of_a_lost_root_that_returns),
 	SCENARIO(the_rename_of_a_lost_root_waits_for_its_salvage),
 	SCENARIO(the_only_survivor_stores_its_changes_of_a_lost_root),
+	SCENARIO(a_reset_keeps_the_change_of_a_laptop_that_has_been_offline_for_months),
 	{ NULL },
 };
