@@ -674,7 +674,8 @@ static void carry_over(struct write *write, const struct buf *tree)
 	each_item (const struct shown, entry, tree)
 		write->is_agreed_copy |=
 		    entry->write == number_of(write) && place_of(entry->path).is_copy;
-	write->folder_removed = 0;
+	if (!write->is_awaited)
+		write->folder_removed = 0;
 	write->folder_remover = NULL;
 	/* A user can remove one of its two names. */
 	write->may_return = count_in(tree, write) > 1 ? SIGHT_MOVED : COUNTER_NONE;
