@@ -21,6 +21,7 @@
 #include "tests/sim/world/system/network.h"
 #include "util/container.h"
 
+#define RESCUE_TIME (15 * SECOND) /* By then, even a resting peer has restored lost pins. */
 #define STEPS 70
 #define MEMBERS_MAX 4
 #define ARRIVAL_TIME_MAX (30 * SECOND) /* Connected machines show a write within this time. */
@@ -113,8 +114,38 @@ static void lose_kubo(struct machine *machine)
 		block_kubo(machine);
 }
 
+/* The last loss of pins on each machine. */
+static struct lost_pins {
+	struct buf blocks; /* struct cid: the blocks that Kubo pinned before */
+	int64_t time;
+} lost_pins[MACHINES_MAX];
+
+static void note_pinned_block(void *blocks, const struct cid *block, const struct buf *bytes)
+{
+	item_add(blocks, block);
+}
+
+/* A user's collection destroys what has lost its pin, if pinfs has had no time to notice that. */
+static void destroy_unrescued(struct machine *machine)
+{
+	const struct lost_pins *lost = &lost_pins[machine->index];
+
+	if (time_running() > lost->time + RESCUE_TIME)
+		return;
+	node_mark_pinned(node_of(machine));
+	each_item (const struct cid, block, &lost->blocks) {
+		const struct block_copy *copy = node_copy(node_of(machine), block);
+
+		if (copy->state != BLOCK_INTACT || copy->is_pinned)
+			continue;
+		events.had_damage = true;
+		spoil_block(machine, block, copies_block_text(block).s, BLOCK_MISSING);
+	}
+}
+
 static void run_a_collection(struct machine *machine)
 {
+	destroy_unrescued(machine);
 	if (choose(2))
 		collect_garbage(machine);
 	else
@@ -123,11 +154,18 @@ static void run_a_collection(struct machine *machine)
 		edit(machine);
 }
 
-/* Only pinfs can restore the pins before a collection, so the next one is its own. */
+/* Only pinfs can restore the pins before a collection, so the next one is its own. But pinfs
+ * refuses that while it knows of a wrong block. */
 static void lose_pins_of_kubo(struct machine *machine)
 {
+	struct lost_pins *lost = &lost_pins[machine->index];
+
 	if (machine->is_disk_full)
 		return;
+	buf_reset(&lost->blocks);
+	list_each_entry (const struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		blocks_visit_tree(&pin->cid, note_pinned_block, &lost->blocks);
+	lost->time = time_running();
 	events.had_lost_pins = true;
 	lose_pins(machine, choose(2));
 	if (choose(3) == 0) {
