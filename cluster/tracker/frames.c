@@ -301,17 +301,33 @@ static void ask_for_root(struct tracker *tracker)
 					       on_root_kind, tracker, &frames->call));
 }
 
+/* A copy without its root and without a survey can get no new frame. So its bad frame is dropped,
+ * unless collections have to wait for hidden blocks. */
+static int write_frameless(struct store_txn *txn, struct store_batch *batch)
+{
+	struct partial_copy copy;
+
+	if (!partial_read(txn, &tracker_of(batch)->frames.copy.cid, &copy) || copy.is_surveyed)
+		return -ESTALE;
+	copy.frame.len = 0;
+	copy.is_framed = false;
+	return holes_update(txn, &copy);
+}
+
 static void on_frame_checked(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct tracker_frames *frames = &tracker->frames;
 	const bool is_bad = status == -ENOENT || status == -EIO;
 
-	if (end_if_failed(tracker, is_bad && frames->may_change ? 0 : status, e))
+	if (end_if_failed(tracker, is_bad && (frames->may_change || frames->may_drop) ? 0 : status,
+			  e))
 		return;
 	frames->copy.is_framed &= !is_bad;
 	if (frames->may_change)
 		ask_for_root(tracker);
+	else if (is_bad)
+		submit(tracker, write_frameless, on_last_batch);
 	else
 		end_work(tracker, 0, NULL);
 }
@@ -377,6 +393,8 @@ static bool visit(struct tracker *tracker, const struct store_txn *txn)
 		return false;
 	frames->is_kept = keep_stored_reasons(tracker, txn, &copy->cid) & KEEP_AS_COPY;
 	frames->may_change = is_free && may_frame(tracker, txn, copy);
+	frames->may_drop = is_free && !copy->has_root && !copy->is_surveyed &&
+			   !partial_hides_blocks(tracker, txn, copy);
 	frames->is_complete &= frames->may_change ||
 			       (copy->is_framed && holes_are_current(txn, copy)) ||
 			       !(copy->is_surveyed || copy->has_root_pin);

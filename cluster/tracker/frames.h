@@ -53,6 +53,7 @@ struct tracker_frames {
 	struct partial_copy copy;
 	bool is_kept;
 	bool may_change; /* The copy may get a new frame. */
+	bool may_drop;   /* The copy may go without its frame, if that is bad. */
 	struct block_marks marks;
 	struct kubo_frame frame;
 	struct kubo_call *call;

@@ -342,7 +342,8 @@ static void unpin_in_kubo_and_collect(void)
 		struct command *command;
 		char url[256];
 
-		snprintf(url, sizeof(url), "http://kubo/api/v0/pin/rm?arg=%.200s", cid_text(&pin->cid).s);
+		snprintf(url, sizeof(url), "http://kubo/api/v0/pin/rm?arg=%.200s",
+			 cid_text(&pin->cid).s);
 		command = command_begin(node_of(alice), url);
 		need(command_step(command) == COMMAND_DONE && !command->has_failed);
 		command_end(command);
@@ -371,6 +372,37 @@ static void a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within
 	expect_block(&trip.in_subfolder, true);
 }
 
+static void the_lost_frame_of_a_version_without_a_root_stops_no_collection(void)
+{
+	struct cid photo, root, garbage;
+
+	use_only_rpc(alice);
+	share_a_folder(1);
+	save(alice, "trip/photo");
+	settle();
+	/* Kubo drops damaged blocks only once a day, so the second one stays. */
+	photo = spoil(alice, "trip/photo", BLOCK_WRONG);
+	scrub(alice);
+	wait_for(MINUTE);
+	return_block(alice, &photo);
+	settle();
+	root = block_of(alice, "trip");
+	save(alice, "trip/hotel.txt");
+	wait_for(MINUTE);
+	spoil_block(alice, &root, "the earlier root", BLOCK_WRONG);
+	scrub(alice);
+	wait_for(MINUTE);
+	collect_through_peer(alice);
+	lose_pins(alice, true);
+	wait_for(MINUTE);
+	need(collect_garbage(alice));
+	notice_damage();
+	wait_for(15 * MINUTE);
+	garbage = store_garbage();
+	collect_through_peer(alice);
+	expect_block(&garbage, false);
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -391,5 +423,6 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_repeated_collection_waits_for_a_subfolder_that_the_first_one_has_missed),
 	SCENARIO(a_frame_that_a_user_unpins_in_kubo_is_replaced_within_seconds),
 	SCENARIO(a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within_seconds),
+	SCENARIO(the_lost_frame_of_a_version_without_a_root_stops_no_collection),
 	{ NULL },
 };
