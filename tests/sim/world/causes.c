@@ -51,6 +51,16 @@ static enum counter find_missing_content(void)
 	return losses_had_hole() ? FAILED_LOSS : find_outage();
 }
 
+/* In raft mode, a change also needs the disks of other members. */
+static enum counter find_full_disk(const struct machine *machine)
+{
+	each_machine (other)
+		if (other->is_disk_full &&
+		    (other == machine || (peers_have_raft() && is_member(other))))
+			return FAILED_FULL_DISK;
+	return had_full_disk_within(RECOVERY_TIME) ? FAILED_FULL_DISK : COUNTER_NONE;
+}
+
 static enum counter find_cause(const struct machine *machine, int error)
 {
 	if (machine->is_frozen)
@@ -59,9 +69,7 @@ static enum counter find_cause(const struct machine *machine, int error)
 	case ENOSPC:
 	case EDQUOT:
 	case EREMOTEIO: /* Kubo refuses a request only for lack of space. */
-		return machine->is_disk_full || had_full_disk_within(RECOVERY_TIME)
-			   ? FAILED_FULL_DISK
-			   : COUNTER_NONE;
+		return find_full_disk(machine);
 	case ENOENT:
 	case EEXIST:
 	case ESTALE:
