@@ -659,6 +659,8 @@ static int check_no_problem(struct machine *machine)
 {
 	const char *problem = problem_of(machine);
 
+	if (problem)
+		verify_if_asked(machine);
 	if (problem && has_lasting_gap(machine))
 		files_dismiss(machine, "history_missing");
 	if (problem)
