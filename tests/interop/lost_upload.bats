@@ -24,20 +24,20 @@ setup_file() {
 	PINFS=$(release_program d61bf9fc) holder_start 2
 	holder_start 3
 	wait_for 60 are_connected 1 2 3
-	share work plan:old
-	await_copies "$(store work)"
+	share team plan:old
+	await_copies "$(store team)"
 	on 3 tc qdisc add dev eth0 root tbf rate 2mbit burst 32kb latency 100ms || skip "tc cannot limit a link"
-	noise "$(files 3)/work/film" 20000000
-	sync "$(files 3)/work"
-	wait_for 30 test -e "$(files 1)/work/film"
-	put "$(files 1)/work" note:new
+	noise "$(files 3)/team/film" 20000000
+	sync "$(files 3)/team"
+	wait_for 30 test -e "$(files 1)/team/film"
+	put "$(files 1)/team" note:new
 	pinfs_kill9 "$(mnt 3)"
 	kubo_end 3
-	store work
+	store team
 	grep ' film$' "$(mnt 1)/status/damaged"
 
 	stage "the release copies the folder again when the lost file is removed"
-	rm "$(files 1)/work/film"
-	wait_for 90 counts 2 "$(store work)"
-	wait_for 30 grep -x new "$(files 2)/work/note"
+	rm "$(files 1)/team/film"
+	wait_for 90 counts 2 "$(store team)"
+	wait_for 30 grep -x new "$(files 2)/team/note"
 }
