@@ -33,7 +33,7 @@
 #define NOTES_AT_ONCE 256
 #define ROWS_AT_ONCE 4096 /* the most pins of histories that one step reads */
 #define ASK_MS 3000       /* the least time between two questions to the holders */
-#define REPORTED_MAX 20   /* Further kept versions are reported when these are released. */
+#define REPORTED_MAX 20   /* Further kept versions are only counted. */
 /* A holder's copy with holes may need this long for its check, or to heal. */
 #define REFUSED_MS (10 * 60 * 1000)
 /* A step that ends no note is followed by a pause of this many times its duration. It can read
@@ -67,6 +67,7 @@ struct last_copy {
 	/* The problems of the notes before @place, and those of the last round over all notes.
 	 * folders.lock protects the latter. */
 	struct problems found, reported;
+	size_t n_unnamed; /* the kept versions for which @found has no room */
 	struct refusal refusals[REPORTED_MAX];
 };
 
@@ -299,6 +300,7 @@ static void report(struct last_copy *last_copy, const struct store_txn *txn,
 	size_t n;
 
 	checks_get(txn, &note->cid, &record);
+	last_copy->n_unnamed += last_copy->found.n == REPORTED_MAX;
 	if (last_copy->found.n == REPORTED_MAX || record.damaged_ns != 0)
 		return;
 	name_shown(note->folder, strlen(note->folder), name);
@@ -311,6 +313,9 @@ static void report(struct last_copy *last_copy, const struct store_txn *txn,
 
 static void end_round(struct last_copy *last_copy)
 {
+	if (last_copy->n_unnamed > 0)
+		problems_add_fact(&last_copy->found, fact_number("more", last_copy->n_unnamed));
+	last_copy->n_unnamed = 0;
 	last_copy->place = (struct note_place){ 0 };
 	pthread_mutex_lock(&last_copy->folders->lock);
 	problems_deinit(&last_copy->reported);

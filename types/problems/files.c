@@ -106,7 +106,8 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 	[PROBLEM_VERSION_KEPT] = {
 		"version_kept", SEVERITY_WARNING,
 		"this machine keeps the version of files/{name} from {time} beyond its expiry, "
-		"because it may have files that are missing now",
+		"because it may have files that are missing now{if more}. The same applies "
+		"to {more} more {more|version|versions} in ipfs/kept{end}",
 		{ { ". ",
 		    "Copy them before you remove what status/damaged lists. To show that version "
 		    "as files/{new_name}: {command}",

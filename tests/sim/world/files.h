@@ -157,7 +157,7 @@ bool files_has_problem(struct machine *machine, enum problem_kind kind);
 /* Returns what state/info.json says about the CRDT history, or zeros. */
 struct consensus_sync files_read_sync(struct machine *machine);
 
-/* Appends a struct top to @ret for each kept version that health/problems names. */
+/* Appends a struct top to @ret for each kept version that health/problems names or counts. */
 void files_list_reported(struct machine *machine, struct buf *ret);
 
 /* Writes "@copies @name" to status/copies. */

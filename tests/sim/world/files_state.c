@@ -15,6 +15,7 @@
 #include "folders/folders.h"
 #include "store/export.h"
 #include "store/history.h"
+#include "store/notes.h"
 #include "store/past.h"
 #include "store/records.h"
 #include "tests/sim/world/files_internal.h"
@@ -312,6 +313,21 @@ struct consensus_sync files_read_sync(struct machine *machine)
 	return sync;
 }
 
+static void list_kept(struct daemon *daemon, struct buf *ret)
+{
+	struct note_place place = { 0 };
+	struct top top = { .name = "kept" };
+	struct store_txn *txn;
+	struct note note;
+
+	need(store_read(daemon->store, &txn) == 0);
+	while (notes_next(txn, NOTE_LAST_VERSION, NULL, &place, &note) == 0) {
+		cid_copy(&top.version, &note.cid);
+		item_add(ret, &top);
+	}
+	store_read_end(txn);
+}
+
 static int list_reported(struct daemon *daemon, void *ret)
 {
 	struct problems problems = { .n = 0 };
@@ -325,6 +341,9 @@ static int list_reported(struct daemon *daemon, void *ret)
 			const struct fact *fact = &problem->facts[k];
 			struct top top = { .name = "kept" };
 
+			if (problem->kind == PROBLEM_VERSION_KEPT &&
+			    strcmp(fact->name, "more") == 0)
+				list_kept(daemon, ret);
 			if (problem->kind != PROBLEM_VERSION_KEPT || strcmp(fact->name, "cid") != 0)
 				continue;
 			need(cid_parse(fact->text, strlen(fact->text), &top.version, NULL) == 0);
