@@ -428,6 +428,14 @@ static bool is_unavailable(const struct content_task *task, const struct block *
 	       (block->state == BLOCK_FAILED && is_answer(task, block, BLOCK_ANYWHERE));
 }
 
+/* Returns whether @cid is an accepted hole below the root of the task's version. That costs only
+ * its own files, so no older version may take the place of the others. */
+static bool is_small_loss(const struct content_task *task, const struct cid *cid)
+{
+	return name_version_key(cid) != task->this_run.incomplete_version &&
+	       block_hole(task->content, cid) == BLOCK_ACCEPTED_HOLE;
+}
+
 /* Lets the peer check its copy of the pin that the task reads, if the block is damaged or stalled.
  */
 static void report_if_bad(struct content_task *task, struct block *block, const struct cid *cid)
@@ -520,6 +528,7 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 	/* In the task's next run, the top-level name can fall back to a version that the local Kubo
 	 * has completely. */
 	if (task->this_run.incomplete_version && is_unavailable(task, block) &&
+	    !is_small_loss(task, cid) &&
 	    name_mark_stalled(content, task->this_run.incomplete_version) &&
 	    task_may_wait(task) == 0)
 		return task_wait(task, &content->block_waiters);

@@ -375,6 +375,11 @@ static int find_present(struct content *content, const struct store_txn *txn, co
 	return r;
 }
 
+uint64_t name_version_key(const struct cid *root)
+{
+	return hash_short(root->bytes, root->len) | 1;
+}
+
 static bool has_stalled(const struct content *content, uint64_t incomplete)
 {
 	for (size_t i = 0; i < NAMES_STALLED; i++)
@@ -421,7 +426,7 @@ static void choose_version(struct content *content, const struct store_txn *txn,
 	    status.status == STATUS_PINNED ||
 	    (status.was_pinned && history_is_usable(txn, &ret->cid)))
 		return;
-	ret->incomplete = hash_short(ret->cid.bytes, ret->cid.len) | 1;
+	ret->incomplete = name_version_key(&ret->cid);
 	if (has_stalled(content, ret->incomplete) ||
 	    (status.status != STATUS_REMOTE &&
 	     !content->cluster.is_up(content->cluster.arg, &present->author)))

@@ -104,6 +104,9 @@ bool name_is_usable_here(struct content *content, const struct cid *cid);
 void name_report_damage(struct content *content, const char *versions, const char *name,
 			const struct cid *block);
 
+/* Returns named_pin.incomplete for an incomplete version with this @root. */
+uint64_t name_version_key(const struct cid *root);
+
 /* Records that a block of a version cannot be fetched, so that name_find avoids that version for
  * five minutes. @incomplete is the version's named_pin.incomplete. Returns false if the version is
  * already being avoided. */

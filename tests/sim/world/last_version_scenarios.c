@@ -342,6 +342,33 @@ static void a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns(vo
 	expect_report(bob, "earlier version", false);
 }
 
+static void a_former_holder_does_not_fall_back_because_of_a_lost_file(void)
+{
+	struct machine *holder, *former;
+	struct cid block;
+	int plan;
+
+	share_a_folder(2);
+	set_copies(alice, "trip", "2");
+	save(alice, "trip/photo");
+	settle();
+	set_copies(alice, "trip", "1");
+	settle();
+	block = block_of(alice, "trip");
+	holder = should_hold(alice, &block) ? alice : bob;
+	former = holder == alice ? bob : alice;
+	plan = save(holder, "trip/plan.txt");
+	settle();
+	block = block_of(holder, "trip/photo");
+	destroy_block(&block);
+	notice_damage();
+	wait_for(MINUTE);
+	settle();
+	allow_failed_steps();
+	look(former, "trip/photo");
+	expect_within(SECOND, former, "trip/plan.txt", plan);
+}
+
 const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns),
 	SCENARIO(an_offline_laptop_without_copies_does_not_go_back_to_its_own_version),
@@ -359,5 +386,6 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_former_holder_keeps_and_reports_the_version_before_a_hole),
 	SCENARIO(changes_of_a_version_that_is_shown_under_a_new_name_are_merged),
 	SCENARIO(a_holder_shows_its_last_version_after_any_failure_to_fetch),
+	SCENARIO(a_former_holder_does_not_fall_back_because_of_a_lost_file),
 	{ NULL },
 };
