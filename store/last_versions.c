@@ -399,6 +399,19 @@ static int is_as_good(const struct trial *trial, const struct history *history,
 	return r < 0 ? r : !r;
 }
 
+/* A version that has forgotten actors cannot prove all that it includes. If its copy has holes,
+ * these may hide the files of any earlier relative, so it counts as covering that. */
+static bool may_cover(const struct store_txn *txn, const struct version_vector *present,
+		      const struct version_vector *earlier)
+{
+	struct partial_copy copy;
+
+	return version_vector_covers(present, earlier) ||
+	       (present->floor > 0 && version_vector_related(present, earlier) &&
+		stamp_compare(version_vector_stamp(present), version_vector_stamp(earlier)) > 0 &&
+		holes_get_copy(txn, &present->cid, &copy) == 0);
+}
+
 /* Returns whether @entry, which has @vector, is a later state of the last version. Two last
  * versions never follow each other, so one of them stays. */
 static bool follows(const struct trial *trial, const struct history_entry *entry,
@@ -412,8 +425,9 @@ static bool follows(const struct trial *trial, const struct history_entry *entry
 		       (is_version(entry) &&
 			history_is_stored_later(trial->history, entry, trial->last));
 	if (entry->state == HISTORY_PRESENT)
-		return version_vector_covers(vector, &trial->vector);
-	return version_vector_covers(&trial->present_vector, vector) &&
+		return entry->serial == trial->present.serial ||
+		       version_vector_covers(vector, &trial->vector);
+	return may_cover(trial->txn, &trial->present_vector, vector) &&
 	       version_vector_supersedes(vector, &trial->vector);
 }
 
@@ -454,7 +468,7 @@ static int find_present(struct trial *trial, const char *folder, const struct hi
 		if (entry->state != HISTORY_PRESENT)
 			continue;
 		r = last_versions_read_vector(trial->txn, folder, history, entry, &vector);
-		covers = version_vector_covers(&vector, &trial->vector);
+		covers = may_cover(trial->txn, &vector, &trial->vector);
 		if (r < 0 || (!covers && (trial->is_covered || history != trial->history)) ||
 		    (best && covers == trial->is_covered &&
 		     history_compare_present(history, best, entry) < 0))

@@ -95,6 +95,7 @@ struct last_verdict {
 /*
  * Decides the fate of the last version @note. @history is that of its name. Its *present version*
  * is the newest one that covers it, or else the newest pin with its name, unless that is suffixed.
+ * A later relative with holes counts as covering it if that relative has forgotten actors.
  * The first matching rule decides:
  * 1. A move is awaited, and its folder has gone since, or may have changed around that time,
  *    before the next version of which this peer has a copy: LAST_KEEP.

@@ -1,5 +1,6 @@
 /* Scenarios of folders that have had more actors than a version vector lists. The judge is lenient
  * after forgetting, so each scenario states all that it expects. */
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/system/network.h"
@@ -56,8 +57,30 @@ static void a_machine_that_was_off_while_its_actor_was_forgotten_brings_nothing_
 	expect_conflicts(0);
 }
 
+static void a_lost_head_that_has_forgotten_a_version_does_not_end_that_version(void)
+{
+	int ticket;
+
+	peers_limit_actors(4);
+	share_a_folder(3);
+	unplug(carol);
+	ticket = save(bob, "trip/ticket.txt");
+	expect_within(MINUTE, alice, "trip/ticket.txt", ticket);
+	wait_for(STORE_TIME);
+	block_kubo(bob);
+	edit_after_each_start(bob, 6);
+	destroy_machine(bob);
+	save(carol, "trip/train.txt");
+	plug_in(carol);
+	wait_for(5 * MINUTE);
+	let_a_week_pass();
+	settle();
+	expect_readable(ticket);
+}
+
 const struct scenario forgetting_scenarios[] = {
 	SCENARIO(a_folder_that_has_forgotten_actors_is_merged_as_before),
 	SCENARIO(a_machine_that_was_off_while_its_actor_was_forgotten_brings_nothing_back),
+	SCENARIO(a_lost_head_that_has_forgotten_a_version_does_not_end_that_version),
 	{ NULL },
 };
