@@ -91,6 +91,18 @@ static void allow_restored_writes(void)
 	}
 }
 
+/* Returns whether a restored backup may be older than the first version of the folder @name. */
+static bool may_be_made_again(const char *name)
+{
+	if (!restored)
+		return false;
+	each_item (const struct write, write, &writes)
+		if (write->period < facts[restored->index].backup_period &&
+		    places_had_in_folder(number_of(write), name))
+			return false;
+	return true;
+}
+
 /* A folder leaves its name. */
 static void note_folder_change(void)
 {
@@ -179,14 +191,14 @@ void judge_attempt_folder_removal(const struct machine *machine, const char *nam
 		if (was_there && has_trouble && may_know(machine, write))
 			write->folder_removed = time_passed();
 	}
-	places_note_departure(name);
+	places_note_departure(name, may_be_made_again(name));
 	places_exempt(name);
 	note_folder_change();
 }
 
 void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to)
 {
-	places_note_departure(from);
+	places_note_departure(from, may_be_made_again(from));
 	places_add_rename(machine, from, to);
 	note_folder_change();
 }

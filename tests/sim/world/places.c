@@ -189,10 +189,12 @@ void places_exempt(const char *name)
 	names_include(&exempt_names, name);
 }
 
-void places_note_departure(const char *name)
+void places_note_departure(const char *name, bool is_made_again)
 {
 	const struct machine *founder = NULL;
 
+	if (is_made_again)
+		names_include(&namesakes, name);
 	if (names_contain(&agreed_names, name))
 		return;
 	each_item (const struct naming, naming, &namings) {

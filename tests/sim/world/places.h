@@ -50,8 +50,9 @@ void places_note_join(const struct machine *machine);
 void places_exempt(const char *name);
 
 /* The user is about to rename or remove the folder @name. If two users have made a folder of that
- * name in this period, the other one may keep its suffix from now on. */
-void places_note_departure(const char *name);
+ * name in this period, the other one may keep its suffix from now on. With @is_made_again, a
+ * restored machine counts as a second user. */
+void places_note_departure(const char *name, bool is_made_again);
 bool places_may_keep_suffix(const char *suffixed);
 
 /* Does the same as places_exempt for the file or subfolder @path, which has a hole. */
