@@ -722,9 +722,10 @@ int judge_find_hidden(const struct buf *tree)
 {
 	find_writes(tree);
 	each_item (const struct write, write, &writes)
-		if (write->is_present && write->is_acknowledged && !write->endangered &&
-		    (!write->is_displaced || write->importer) && !write->folder_removed &&
-		    !is_accounted_for(write) && !is_reported_after_move(write))
+		if (write->is_present && (write->is_acknowledged || write->importer) &&
+		    !write->endangered && (!write->is_displaced || write->importer) &&
+		    !write->folder_removed && !is_accounted_for(write) &&
+		    !is_reported_after_move(write))
 			return number_of(write);
 	return NO_WRITE;
 }
