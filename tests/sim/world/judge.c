@@ -472,12 +472,23 @@ bool judge_may_change_under(const struct machine *machine)
 
 /* ---- rule 2 ---- */
 
+/* Returns whether the backup of the only survivor was restored, and may have @write. */
+static bool is_in_only_state(const struct write *write)
+{
+	each_machine (machine)
+		if (is_member(machine) && machine != restored)
+			return false;
+	return restored && write->period <= facts[restored->index].backup_period;
+}
+
 /* Returns the exception by which @machine may show @write at @place, even if it was removed. */
 static enum counter excuse_sight(const struct machine *machine, const struct write *write,
 				 const struct place *place)
 {
 	if (write->may_return)
 		return write->may_return;
+	if (is_in_only_state(write))
+		return SIGHT_RESTORED;
 	if (write->is_awaited || places_is_among(&set_back, place->top) || places_has_hole(place))
 		return SIGHT_LOSS;
 	if (may_doubt(place->top))
