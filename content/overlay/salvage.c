@@ -167,38 +167,43 @@ static int look_up(struct build *build, const struct version_vector *version, co
 	return r == -ENOTDIR || block_is_missing(r) ? 0 : r;
 }
 
-/* A version from before the move is read at the first @n bytes of the former path, unless it has
- * something at the present one. The move has dropped the mark, which the former place still has. */
+/* A version that has nothing at the present path is read at the first @n bytes of the former one.
+ * What has kept that name in a merge needs no copy. The move has dropped the mark, which the former
+ * place still has. */
 static int copy_moved(struct pass *pass, struct lost_entry *lost, const struct former_place *place,
 		      size_t n)
 {
 	const struct salvage *salvage = pass->salvage;
 	struct build *build = pass->stamping->build;
 	struct earlier *sources = calloc(salvage->n_kept, sizeof(*sources));
-	struct earlier former = { .is_known = false };
+	struct earlier former = { .is_known = false }, winner = former;
 	uint64_t copied = mark_of(&lost->entry);
 	int r;
 
 	if (!sources)
 		return -ENOMEM;
 	r = look_up(build, place->version, place->path, n, &former);
+	if (r == 0)
+		r = look_up(build, place->next, place->path, n, &winner);
 	if (former.is_known && mark_of(&former.entry) > copied)
 		copied = mark_of(&former.entry);
 	for (size_t i = 0; r == 0 && i < salvage->n_kept; i++) {
 		const struct version_vector *kept = &salvage->kept[i];
 
-		if (!(lost->earlier[i].is_known && is_present(&lost->earlier[i].entry)) &&
-		    (!version_vector_is_stamped(kept) ||
-		     version_vector_covers(place->version, kept)))
-			r = look_up(build, kept, place->path, n, &sources[i]);
-		else
+		if (lost->earlier[i].is_known && is_present(&lost->earlier[i].entry)) {
 			r = look_up(build, kept, lost->path.p, lost->path.n, &sources[i]);
+			continue;
+		}
+		r = look_up(build, kept, place->path, n, &sources[i]);
+		if (winner.is_known && has_same_link(&sources[i].entry, &winner.entry))
+			sources[i].entry = (struct stamped_entry){ .inherits = false };
 	}
 	if (r == 0)
 		r = copy_earlier(pass, lost, sources, copied);
 	for (size_t i = 0; i < salvage->n_kept; i++)
 		stamped_close(&sources[i].parent);
 	stamped_close(&former.parent);
+	stamped_close(&winner.parent);
 	free(sources);
 	return r;
 }

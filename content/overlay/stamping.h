@@ -109,6 +109,7 @@ void merged_free_all(struct buf *merged);
 /* Where a hole was before a user or a merge gave it its present path. */
 struct former_place {
 	const struct version_vector *version; /* the latest version that has it there */
+	const struct version_vector *next;    /* the first one that has it at the present path */
 	char path[];
 };
 

@@ -225,18 +225,29 @@ static int list_lost_paths(const struct store_txn *txn, const struct cid *head, 
 	return r;
 }
 
-/* Notes that the hole @now of the head was @then in @version, unless a later place is known. */
-static int note_place(struct family *family, const struct hole *now, const struct hole *then,
+/* A hole of the head, while the search for its move goes back in time. */
+struct traced_hole {
+	struct hole hole;
+	const struct version_vector *since; /* the first version so far that has it at this path */
+};
+
+/* Notes that the hole @traced was @then in @version, unless a later place is known. */
+static int note_place(struct family *family, struct traced_hole *traced, const struct hole *then,
 		      const struct version *version, struct byte_map *moved)
 {
+	const struct hole *now = &traced->hole;
 	struct former_place *place;
 
-	if (bytes_compare(now->path, now->path_len, then->path, then->path_len) == 0 ||
-	    byte_map_get(moved, now->path, now->path_len))
+	if (bytes_compare(now->path, now->path_len, then->path, then->path_len) == 0) {
+		traced->since = &version->vector;
+		return 0;
+	}
+	if (byte_map_get(moved, now->path, now->path_len))
 		return 0;
 	place = bump_alloc(&family->places, sizeof(*place) + then->path_len + 1 + now->path_len);
 	if (!place)
 		return -ENOMEM;
+	place->next = traced->since;
 	place->version = &version->vector;
 	memcpy(place->path, then->path, then->path_len);
 	return byte_map_put(moved,
@@ -249,15 +260,16 @@ static int find_moves(struct family *family, struct byte_map *moved)
 {
 	struct byte_map by_block = { 0 };
 	struct hole_list holes;
-	struct hole hole, *now;
+	struct traced_hole *now;
+	struct hole hole;
 	int r = 0;
 
 	holes_list(family->txn, &family->head.vector.cid, &holes);
 	while (r == 0 && holes_next(&holes, &hole)) {
 		now = bump_alloc(&family->places, sizeof(*now));
-		r = now ? byte_map_put(&by_block, hole.cid, hole.cid_len,
-				       memcpy(now, &hole, sizeof(hole)))
-			: -ENOMEM;
+		if (now)
+			*now = (struct traced_hole){ hole, &family->head.vector };
+		r = now ? byte_map_put(&by_block, hole.cid, hole.cid_len, now) : -ENOMEM;
 	}
 	for (size_t i = 0; i < family->n; i++) {
 		const struct version *version = &family->others[i];
@@ -265,7 +277,7 @@ static int find_moves(struct family *family, struct byte_map *moved)
 		holes_list(family->txn, &version->vector.cid, &holes);
 		while (r == 0 && holes_next(&holes, &hole)) {
 			now = byte_map_get(&by_block, hole.cid, hole.cid_len);
-			if (now && now->path_len > 0)
+			if (now && now->hole.path_len > 0)
 				r = note_place(family, now, &hole, version, moved);
 		}
 	}

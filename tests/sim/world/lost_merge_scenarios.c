@@ -349,6 +349,34 @@ static void the_earlier_content_of_a_moved_file_comes_back_beside_its_hole(void)
 	expect_conflicts(1);
 }
 
+static void a_version_beside_the_lost_one_does_not_prevent_that(void)
+{
+	int theirs;
+
+	share_a_folder(3);
+	save(alice, "trip/days/sunday");
+	settle();
+	unplug(carol);
+	save(carol, "trip/days/monday");
+	theirs = save(bob, "trip/days/thursday");
+	expect_within(MINUTE, alice, "trip/days/thursday", theirs);
+	wait_for(STORE_TIME);
+	unplug(alice);
+	save(alice, "trip/hotel.txt");
+	block_kubo(bob);
+	save(bob, "trip/days/friday");
+	wait_for(STORE_TIME);
+	plug_in(carol);
+	unplug(alice);
+	wait_for(MINUTE);
+	lose_bob_and("trip/days");
+	wait_for(MINUTE);
+	sleep_for(8 * DAY);
+	await_name(carol, "trip", "days.conflict-");
+	settle();
+	expect_readable(theirs);
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -366,5 +394,6 @@ const struct scenario lost_merge_scenarios[] = {
 	    the_only_survivor_replaces_a_root_that_never_arrived_without_waiting_for_an_expiry),
 	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
 	SCENARIO(the_earlier_content_of_a_moved_file_comes_back_beside_its_hole),
+	SCENARIO(a_version_beside_the_lost_one_does_not_prevent_that),
 	{ NULL },
 };
