@@ -371,7 +371,8 @@ void judge_note_hole(const struct top *head)
 	struct buf unreadable = BUF_INIT(0);
 
 	each_item (const struct cid, root, &set_aside)
-		if (cid_equal(root, &head->version) && !has_destruction && !restored)
+		if (cid_equal(root, &head->version) && !has_destruction && !restored &&
+		    !places_is_old_name(head->name))
 			return;
 	if (losses_is_gone(&head->version)) {
 		note_lost_root(head->name);
@@ -747,6 +748,7 @@ static void begin_period(void)
 	restored = NULL;
 	buf_reset(&forgetting_now);
 	buf_reset(&set_back);
+	buf_reset(&set_aside);
 	each_machine (machine) {
 		judge_done_sync(machine);
 		facts[machine->index].was_reset = false;
