@@ -8,8 +8,6 @@
 
 #define REPEATS_MAX 3  /* The hole may be in the pin of another program. */
 #define PAUSE_MS 30000 /* It doubles with each repetition. */
-/* The owner of a repository that pinfs has not created expects no collection after this time. */
-#define FOREIGN_MS (5 * 60 * 1000)
 
 /* Returns whether copies are being checked, or blocks are arriving that have no pin yet. */
 static bool is_busy(const struct tracker *tracker)
@@ -26,9 +24,9 @@ static bool is_due(struct tracker *tracker)
 	const struct repo_space *space = &tracker->space;
 	const int64_t now_ms = clock_mono_ms();
 
-	return space->gc.has_met_hole && space->gc.n_repeats < REPEATS_MAX &&
+	return space->state.guarded && space->gc.has_met_hole &&
+	       space->gc.n_repeats < REPEATS_MAX &&
 	       now_ms >= space->state.collected_ms + (PAUSE_MS << space->gc.n_repeats) &&
-	       (space->state.guarded || now_ms < space->gc.first_ended_ms + FOREIGN_MS) &&
 	       tracker->monitor.known.compared && !is_busy(tracker) &&
 	       !tracker_collections_wait(tracker) && !tracker_holes_delay_gc(tracker);
 }

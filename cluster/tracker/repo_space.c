@@ -161,7 +161,8 @@ void repo_space_problems(struct tracker *tracker, struct problems *problems)
 	if (gc->failure.code != 0) {
 		problems_add(problems, PROBLEM_COLLECTION_FAILED,
 			     fact_error("error", gc->failure.msg),
- fact_flag("unpin_disable", tracker_unpin_refusal(tracker) && atomic_load(&gc->has_met_hole)));
+			     fact_flag("unpin_disable", tracker_unpin_refusal(tracker) &&
+							    atomic_load(&gc->has_met_hole)));
 		problems_set_period(problems, gc->tried_ms, gc->tried_ms);
 	}
 	pthread_mutex_unlock(&tracker->lock);
@@ -193,8 +194,6 @@ static void note_gc_end(struct tracker *tracker)
 	space->state.took_ms = space->state.collected_ms - space->gc.began_ms;
 	pthread_mutex_unlock(&tracker->lock);
 	publish_collecting(tracker);
-	if (space->gc.n_repeats == 0)
-		space->gc.first_ended_ms = clock_mono_ms();
 	space->was_wanted = false;
 	if (space->state.guarded)
 		await_size(tracker);

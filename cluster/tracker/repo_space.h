@@ -66,13 +66,12 @@ struct repo_gc {
 	/* The errors about any holes, and whether one is new. leftovers.c resets both. */
 	struct block_marks searched_holes;
 	bool suspects_leftovers;
-	bool has_new_hole;     /* One of these is new. The scrub resets this when it begins. */
+	bool has_new_hole;        /* One of these is new. The scrub resets this when it begins. */
 	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */
-	unsigned n_repeats; /* How often that collection has been repeated (gc_repeat.h). */
-	int64_t first_ended_ms; /* The monotonic time at which its first try ended. */
-	uint64_t kubo_changes; /* kubo_monitor.n_changes at the start of the rescue */
-	int64_t began_ms;      /* The monotonic time at which the last collection began. */
-	uint64_t n_ended;      /* The number of collections that have ended. */
+	unsigned n_repeats;       /* How often that collection has been repeated (gc_repeat.h). */
+	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the rescue */
+	int64_t began_ms;         /* The monotonic time at which the last collection began. */
+	uint64_t n_ended;         /* The number of collections that have ended. */
 	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
 	 * will observe the next one. */
 	struct list watches, waiting;

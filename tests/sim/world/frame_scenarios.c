@@ -335,6 +335,23 @@ static void a_repeated_collection_waits_for_a_subfolder_that_the_first_one_has_m
 	expect_block(&garbage, false);
 }
 
+/* The new block stands for what the owner adds to Kubo, in order to pin it later. */
+static void pinfs_repeats_no_collection_in_a_repository_of_others(void)
+{
+	struct cid unpinned;
+	struct trip trip;
+
+	use_only_rpc(alice);
+	trip = store_a_trip();
+	destroy_block(&trip.film_leaf);
+	collect_through_peer(alice);
+	unpinned = store_garbage();
+	wait_for(10 * MINUTE);
+	expect_block(&unpinned, true);
+	collect_through_peer(alice);
+	expect_block(&unpinned, false);
+}
+
 /* Removes each pin of alice as `ipfs pin rm` does, and collects garbage a little later. */
 static void unpin_in_kubo_and_collect(void)
 {
@@ -421,6 +438,7 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_damaged_frame_that_a_reset_has_left_is_made_again),
 	SCENARIO(a_lost_small_file_delays_no_collection),
 	SCENARIO(a_repeated_collection_waits_for_a_subfolder_that_the_first_one_has_missed),
+	SCENARIO(pinfs_repeats_no_collection_in_a_repository_of_others),
 	SCENARIO(a_frame_that_a_user_unpins_in_kubo_is_replaced_within_seconds),
 	SCENARIO(a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within_seconds),
 	SCENARIO(the_lost_frame_of_a_version_without_a_root_stops_no_collection),

@@ -103,6 +103,8 @@ static void expect_garbage_to_go(struct machine *machine)
 	collect_through_peer(machine);
 	for (int i = 0; i < COLLECTION_MINUTES && node_block(node_of(machine), &garbage); i++)
 		wait_for(MINUTE);
+	if (node_of(machine)->is_rpc_only && node_block(node_of(machine), &garbage))
+		collect_through_peer(machine);
 	files_check_health(machine, &problems);
 	if (node_block(node_of(machine), &garbage))
 		wrong("the collection of %s frees nothing:\n%s", machine->name,
