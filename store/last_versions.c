@@ -614,10 +614,14 @@ int last_versions_judge(const struct store_txn *txn, const struct note *note,
 struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, const struct cid *cid)
 {
 	struct hole_summary summary = { .has_accepted = false };
+	struct partial_copy copy;
 	struct hole_facts facts;
 	struct hole_list holes;
 	struct cid block;
 
+	/* An unlisted hole has no facts, so this peer may never have had it. */
+	holes_get_copy(txn, cid, &copy);
+	summary.has_unfetched = copy.n_holes > HOLES_MAX && !copy.was_whole;
 	holes_list(txn, cid, &holes);
 	while (!(summary.has_accepted && summary.has_unfetched) &&
 	       holes_next_block(&holes, &block)) {

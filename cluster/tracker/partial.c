@@ -90,19 +90,21 @@ int tracker_read_marks(const struct store_txn *txn, const struct cid *cid,
 
 /* ---- hidden blocks ---- */
 
-static bool is_hiding(const struct known_hole *known)
+/* In a list that is cut, a leaf also stands for the unlisted holes, which may have links. */
+static bool is_hiding(const struct partial_copy *copy, const struct known_hole *known)
 {
-	return known->facts.was_present && !known->facts.is_collected && !known->hole.is_leaf;
+	return known->facts.was_present && !known->facts.is_collected &&
+	       (!known->hole.is_leaf || copy->n_holes > HOLES_MAX);
 }
 
-static bool has_hiding_hole(const struct store_txn *txn, const struct cid *cid)
+static bool has_hiding_hole(const struct store_txn *txn, const struct partial_copy *copy)
 {
 	struct known_hole known;
 	struct hole_list holes;
 
-	holes_list(txn, cid, &holes);
+	holes_list(txn, &copy->cid, &holes);
 	while (next_hole(txn, &holes, &known))
-		if (is_hiding(&known))
+		if (is_hiding(copy, &known))
 			return true;
 	return false;
 }
@@ -146,7 +148,7 @@ bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 	struct pin pin;
 	bool hides;
 
-	if (!has_hiding_hole(txn, &copy->cid))
+	if (!has_hiding_hole(txn, copy))
 		return false;
 	reasons = keep_stored_reasons(tracker, txn, &copy->cid);
 	if (reasons & KEEP_PART)
@@ -524,7 +526,7 @@ int partial_save_collection(struct store_txn *txn)
 		buf_reset(&hiding);
 		holes_list(txn, &copy.cid, &holes);
 		while (r == 0 && next_hole(txn, &holes, &known))
-			r = is_hiding(&known) ? holes_append(&hiding, &known.hole) : 0;
+			r = is_hiding(&copy, &known) ? holes_append(&hiding, &known.hole) : 0;
 		holes = holes_in(hiding.data, hiding.len); /* A change ends the stored list. */
 		while (r == 0 && next_hole(txn, &holes, &known)) {
 			known.facts.is_collected = true;

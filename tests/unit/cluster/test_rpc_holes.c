@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "cluster/members/hole_match.h"
+#include "cluster/tracker/tracker.h"
 #include "store/holes.h"
 #include "tests/unit/cluster/rpc_fixture.h"
 
@@ -174,6 +175,55 @@ TEST_WITH(a_copy_with_a_new_hole_replaces_no_other_version, fix_setup, fix_teard
 	assert_true(own_copy_matches(f, &last));
 	store_usable_copy(f, 3, 3);
 	assert_false(own_copy_matches(f, &last));
+}
+
+/* Gives the copy of f->pin @n_holes, and lists only one: a leaf that this peer has had. */
+static void list_a_rotten_leaf(struct fix *f, uint64_t n_holes)
+{
+	const struct cid block = block_number(0);
+	struct store_txn *txn = store_fix_write(&f->s);
+	struct buf list = BUF_INIT(0);
+	struct partial_copy copy;
+
+	assert_int_equal(0, holes_get_copy(txn, &f->pin.cid, &copy));
+	copy.n_holes = n_holes;
+	holes_append(&list, &(struct hole){ block.bytes, block.len, "", .is_leaf = true });
+	assert_int_equal(0, holes_put(txn, &copy, &list, &(struct buf){ 0 }));
+	assert_int_equal(0,
+			 holes_set_facts(txn, &block, &(struct hole_facts){ .was_present = true }));
+	assert_int_equal(0, store_commit(txn));
+	buf_deinit(&list);
+}
+
+TEST_WITH(a_copy_with_unlisted_holes_does_not_match, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	store_usable_copy(f, 1, 1);
+	list_a_rotten_leaf(f, 1);
+	assert_true(own_copy_matches(f, NULL));
+	list_a_rotten_leaf(f, HOLES_MAX + 1);
+	assert_false(own_copy_matches(f, NULL));
+}
+
+static bool hides_blocks(struct fix *f)
+{
+	struct store_txn *txn = store_fix_read(&f->s);
+	const bool hides = tracker_hides_blocks(f->cluster->tracker, txn, &f->pin.cid);
+
+	store_read_end(txn);
+	return hides;
+}
+
+TEST_WITH(unlisted_damage_may_have_intact_blocks_below_it, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	store_usable_copy(f, 1, 1);
+	list_a_rotten_leaf(f, 1);
+	assert_false(hides_blocks(f));
+	list_a_rotten_leaf(f, HOLES_MAX + 1);
+	assert_true(hides_blocks(f));
 }
 
 /* The holder sends two pages, whose digests are 1 and @second_digest. */

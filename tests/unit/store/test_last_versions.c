@@ -356,6 +356,48 @@ RECORDS_TEST(a_kept_version_that_may_be_damaged_replaces_no_other)
 	assert_int_equal(LAST_KEEP, fate_of(f, 2));
 }
 
+/* Gives the copy @number one hole more than it lists. The list repeats the block @letter. */
+static void cut_list(struct store_txn *t, unsigned number, char letter)
+{
+	const struct cid cid = fix_cid(number), block = fix_cid((unsigned)letter);
+	struct buf list = BUF_INIT(0);
+	struct partial_copy copy;
+
+	assert_int_equal(0, holes_get_copy(t, &cid, &copy));
+	copy.n_holes = HOLES_MAX + 1;
+	for (unsigned i = 0; i < HOLES_MAX; i++)
+		holes_append(&list, &(struct hole){ block.bytes, block.len, "" });
+	assert_int_equal(0, holes_put(t, &copy, &list, &(struct buf){ 0 }));
+	buf_deinit(&list);
+}
+
+RECORDS_TEST(a_copy_with_unlisted_holes_is_usable_but_replaces_no_other)
+{
+	const struct cid kept = fix_cid(1), present = fix_cid(2), block = fix_cid('a');
+	struct hole_summary holes;
+	struct partial_copy copy;
+	struct store_txn *t;
+
+	put(f, 1, LAST, AWAITED, "a");
+	put(f, 2, PRESENT, AWAITED, "a");
+	assert_int_equal(LAST_UNPIN, fate_of(f, 1));
+	t = store_fix_write(f);
+	cut_list(t, 2, 'a');
+	assert_int_equal(0, holes_review(t, &present));
+	assert_int_equal(0,
+			 holes_set_facts(t, &block, &(struct hole_facts){ .was_present = true }));
+	assert_int_equal(1, holes_review(t, &present));
+	holes = last_versions_sum_up_holes(t, &present);
+	/* Neither the numbers nor the lists show that the kept version has more. */
+	assert_int_equal(0, holes_get_copy(t, &kept, &copy));
+	copy.n_holes = HOLES_MAX + 1;
+	assert_int_equal(0, holes_update(t, &copy));
+	assert_int_equal(0, store_commit(t));
+	assert_int_equal(LAST_KEEP, fate_of(f, 1));
+	/* A move into the copy stays awaited, so its source is kept too. */
+	assert_true(holes.has_unfetched);
+}
+
 /* ---- names ---- */
 
 RECORDS_TEST(a_kept_version_follows_its_folder_to_another_name)
