@@ -281,7 +281,8 @@ int kubo_block_find(struct kubo *kubo, const struct cid *cid, kubo_done done, vo
 int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 
-/* Like kubo_block_put, but also pins @cid recursively. Kubo does not look at the blocks below it. */
+/* Like kubo_block_put, but also pins @cid recursively. Kubo does not look at the blocks below it.
+ */
 int kubo_block_pin(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 

@@ -43,7 +43,8 @@ static void deinit(void *chain)
 
 static struct frame_call *call_new(struct kubo *kubo, kubo_done done, void *arg)
 {
-	return kubo_chain_new(kubo, sizeof(struct frame_call), "cannot protect the blocks around a missing one", deinit, done, arg);
+	return kubo_chain_new(kubo, sizeof(struct frame_call),
+			      "cannot protect the blocks around a missing one", deinit, done, arg);
 }
 
 /* ---- building ---- */
@@ -132,11 +133,13 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	if (call->n_unread > 0 && call->sink.refusal.code < 0) {
 		kubo_chain_end(call, call->sink.refusal.code, &call->sink.refusal);
 	} else if (call->n_unread > 0) {
-		kubo_chain_end(call, err_set(&reason, -ENOENT, "further blocks are wrong or lost"), &reason);
+		kubo_chain_end(call, err_set(&reason, -ENOENT, "further blocks are wrong or lost"),
+			       &reason);
 	} else {
 		status = end_part(call);
-		kubo_chain_end(call, status < 0 ? status : end_list(call, &call->top, &call->frame->cid),
-		    NULL);
+		kubo_chain_end(call,
+			       status < 0 ? status : end_list(call, &call->top, &call->frame->cid),
+			       NULL);
 	}
 }
 
@@ -203,7 +206,8 @@ int kubo_frame_pin(struct kubo *kubo, struct kubo_frame *frame, kubo_done done, 
 		return -ENOMEM;
 	call->frame = frame;
 	call->n_unsent = frame->ends.len / sizeof(size_t);
-	return kubo_chain_start(&call->chain, kubo_pin_lock(kubo, send_next, call, &call->chain.request), ret_call);
+	return kubo_chain_start(
+	    &call->chain, kubo_pin_lock(kubo, send_next, call, &call->chain.request), ret_call);
 }
 
 /* ---- checking ---- */
@@ -230,7 +234,8 @@ static void read_next_part(void *arg, int status, struct buf *data, const struct
 		return;
 	}
 	status = cid_from_bytes(link.cid, link.cid_len, &part, NULL);
-	kubo_chain_end_if_failed(&call->chain, status < 0 ? status : read_block(call, &part, read_next_part), NULL);
+	kubo_chain_end_if_failed(
+	    &call->chain, status < 0 ? status : read_block(call, &part, read_next_part), NULL);
 }
 
 static void on_top(void *arg, int status, struct buf *data, const struct err *e)
@@ -251,5 +256,6 @@ int kubo_frame_check(struct kubo *kubo, const struct cid *cid, kubo_done done, v
 {
 	struct frame_call *call = call_new(kubo, done, arg);
 
-	return call ? kubo_chain_start(&call->chain, read_block(call, cid, on_top), ret_call) : -ENOMEM;
+	return call ? kubo_chain_start(&call->chain, read_block(call, cid, on_top), ret_call)
+		    : -ENOMEM;
 }

@@ -216,10 +216,10 @@ static const struct {
 	uint64_t code;
 	const char *name;
 } hashes[] = {
-	{ 0x00, "identity" },      { 0x11, "sha1" },          { 0x12, "sha2-256" },
-	{ 0x13, "sha2-512" },      { 0x14, "sha3-512" },      { 0x15, "sha3-384" },
-	{ 0x16, "sha3-256" },      { 0x17, "sha3-224" },      { 0x19, "shake-256" },
-	{ 0x1b, "keccak-256" },    { 0x1d, "keccak-512" },    { 0x1e, "blake3" },
+	{ 0x00, "identity" },     { 0x11, "sha1" },       { 0x12, "sha2-256" },
+	{ 0x13, "sha2-512" },     { 0x14, "sha3-512" },   { 0x15, "sha3-384" },
+	{ 0x16, "sha3-256" },     { 0x17, "sha3-224" },   { 0x19, "shake-256" },
+	{ 0x1b, "keccak-256" },   { 0x1d, "keccak-512" }, { 0x1e, "blake3" },
 	{ 0x56, "dbl-sha2-256" }, { 0x1a, "keccak-224" }, { 0x1c, "keccak-384" },
 };
 
@@ -283,8 +283,8 @@ static void pin_done(struct kubo_call *call, int status, const struct err *e)
 static const struct kubo_call_ops pin_ops = { .value = block_value, .done = pin_done };
 
 /* Kubo pins the CID that it builds from the options, and only format=v0 builds a CIDv0. */
-static int start_put(struct kubo *kubo, bool pins, const struct cid *cid, struct http_file block, kubo_done done, void *arg,
-		     struct kubo_call **ret_call)
+static int start_put(struct kubo *kubo, bool pins, const struct cid *cid, struct http_file block,
+		     kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	char format[32] = "format=v0", name[HASH_NAME_MAX], path[160];
 	struct block_call *block_call;
@@ -293,13 +293,16 @@ static int start_put(struct kubo *kubo, bool pins, const struct cid *cid, struct
 	const uint8_t *hash = cid_multihash(cid, &n_hash);
 	int r = varint_get(hash, n_hash, 1, &code);
 
-	if (r < 0 || varint_get(hash + r, n_hash - (size_t)r, 1, &len) < 0 || !name_hash(code, name))
+	if (r < 0 || varint_get(hash + r, n_hash - (size_t)r, 1, &len) < 0 ||
+	    !name_hash(code, name))
 		return -EOPNOTSUPP;
 	if (!pins || cid_version(cid) > 0)
 		snprintf(format, sizeof(format), "cid-codec=%" PRIu64, cid_codec(cid));
-	snprintf(path, sizeof(path), "block/put?%s&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true%s",
-		 format, name, len, pins ? "&pin=true" : "");
-	block_call = kubo_call_new(kubo, sizeof(*block_call), pins ? &pin_ops : &put_ops, path, arg);
+	snprintf(path, sizeof(path),
+		 "block/put?%s&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true%s", format, name,
+		 len, pins ? "&pin=true" : "");
+	block_call =
+	    kubo_call_new(kubo, sizeof(*block_call), pins ? &pin_ops : &put_ops, path, arg);
 	if (!block_call)
 		return -ENOMEM;
 	cid_copy(&block_call->cid, cid);

@@ -14,7 +14,8 @@ static bool has_read_leaf(const struct step *step, const struct cid *cid)
 	struct dag_links links;
 	struct dag_link link;
 
-	return cid_block_can_check(cid) && dag_links_begin(&links, cid_codec(cid), step->data, step->n) == 0 &&
+	return cid_block_can_check(cid) &&
+	       dag_links_begin(&links, cid_codec(cid), step->data, step->n) == 0 &&
 	       dag_links_next(&links, &link) == 0;
 }
 
@@ -37,7 +38,8 @@ static void read_file(struct step *step, const struct path *repository, struct k
 		return;
 	if (step->status < 0)
 		step->was_leaf = known_leaves_have(leaves, &cid) ||
-			(block->size > 0 && kubo_disk_damaged_size(repository, &cid) == (int64_t)block->size);
+				 (block->size > 0 &&
+				  kubo_disk_damaged_size(repository, &cid) == (int64_t)block->size);
 	else if (has_read_leaf(step, &cid))
 		known_leaves_add(leaves, &cid);
 }

@@ -55,7 +55,8 @@ static void on_command(void *arg, const struct kubo_command *command)
 
 /* Returns whether Kubo's pin of @cid protects a copy for which no status says `pinned`: a partial
  * one, whose pin may be its frame, or one that has left the pinset. */
-static bool needs_rescue(const struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+static bool needs_rescue(const struct tracker *tracker, const struct store_txn *txn,
+			 const struct cid *cid)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	unsigned reasons;
@@ -64,7 +65,8 @@ static bool needs_rescue(const struct tracker *tracker, const struct store_txn *
 		if (cid_equal(partial_pin(&copy), cid))
 			return copy.is_surveyed || copy.has_root_pin;
 	reasons = keep_stored_reasons(tracker, txn, cid);
-	return (reasons & KEEP_AS_COPY) && !(reasons & KEEP_FOR_PINSET) && !partial_read(txn, cid, &copy);
+	return (reasons & KEEP_AS_COPY) && !(reasons & KEEP_FOR_PINSET) &&
+	       !partial_read(txn, cid, &copy);
 }
 
 /* Compares unpinned CIDs with Kubo if they should be pinned, here or as handover copies. If Kubo
