@@ -580,11 +580,15 @@ static bool is_reported_after_reset(const struct write *write)
 	return false;
 }
 
+bool judge_was_moved(int write)
+{
+	return write_of(write)->was_moved || places_moved_with_folder(write);
+}
+
 /* A salvage goes by path, so it does not find a file that was moved into a lost folder. */
 static bool is_reported_after_move(const struct write *write)
 {
-	return write->is_present &&
-	       (write->was_moved || places_moved_with_folder(number_of(write))) &&
+	return write->is_present && judge_was_moved(number_of(write)) &&
 	       earlier_is_reported(number_of(write));
 }
 

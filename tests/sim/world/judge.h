@@ -132,6 +132,9 @@ bool judge_may_change_under(const struct machine *machine);
 /* Returns a write that @tree has only behind a hole, although nothing excuses that, or NO_WRITE. */
 int judge_find_hidden(const struct buf *tree);
 
+/* Returns whether a user has moved @write, other than by a plain rename of its folder. */
+bool judge_was_moved(int write);
+
 /* All machines show @tree, an array of struct shown. This ends the period. The earlier versions are
  * read on @reader. */
 void judge_agreement(const struct buf *tree, struct machine *reader);

@@ -44,6 +44,8 @@ static struct buf unreadable; /* struct shown: the entries of agreed_tops that n
 /* Why the members do not agree yet, as the end of a sentence. */
 static struct err obstacle;
 static bool is_unstored; /* The obstacle is a change that is not stored. */
+/* A hole hides a moved file. The report names its version only when that has expired. */
+static bool awaits_expiry;
 
 /* ---- agreement ---- */
 
@@ -277,7 +279,7 @@ static bool may_await_loss(void)
 {
 	const enum head_holes holes = losses_look_at_heads();
 
-	if (holes == HEAD_LACKS_ROOT)
+	if (holes == HEAD_LACKS_ROOT || awaits_expiry)
 		return true;
 	return is_dead_machine_awaited() &&
 	       (holes == HEAD_LACKS_BLOCK || (is_unstored && losses_had_hole()));
@@ -316,6 +318,7 @@ static int check_salvaged(void)
 {
 	const int hidden = unreadable.len > 0 ? judge_find_hidden(&agreed_tree) : NO_WRITE;
 
+	awaits_expiry = hidden != NO_WRITE && judge_was_moved(hidden);
 	if (hidden == NO_WRITE)
 		return 0;
 	return err_set(&obstacle, -EAGAIN, "write %d stays unreadable, although a survivor had it",
