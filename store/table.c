@@ -123,9 +123,9 @@ int table_next(const struct store_txn *txn, MDB_dbi dbi, size_t prefix, MDB_val 
 	mdb_cursor_close(cur);
 	if (r < 0)
 		return r;
-	if (key->mv_size != from.mv_size)
-		return -EBADMSG;
-	return memcmp(key->mv_data, from.mv_data, prefix) == 0 ? 0 : -ENOENT;
+	if (key->mv_size < prefix || memcmp(key->mv_data, from.mv_data, prefix) != 0)
+		return -ENOENT;
+	return key->mv_size == from.mv_size ? 0 : -EBADMSG;
 }
 
 int table_after(const struct store_txn *txn, MDB_dbi dbi, uint64_t *number, MDB_val *ret)

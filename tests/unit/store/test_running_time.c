@@ -134,6 +134,20 @@ RECORDS_TEST(a_record_of_an_earlier_release_ages_from_the_next_start)
 	}
 }
 
+RECORDS_TEST(the_times_of_records_end_before_the_keys_of_a_later_release)
+{
+	static const char *const keys[] = { "z", "upcoming/row" };
+
+	hold_and_remove(f, 1, "photos");
+	for (size_t i = 0; i < 2; i++) {
+		struct store_txn *t = store_fix_write(f);
+
+		assert_int_equal(0, meta_put(t, keys[i], "", 0));
+		assert_int_equal(0, record_times_insert_gap(t, 0, HOUR));
+		assert_int_equal(0, store_commit(t));
+	}
+}
+
 static size_t commits_in_a_day(struct store_fix *f)
 {
 	const size_t before = f->store->last_commit;
