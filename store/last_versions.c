@@ -7,11 +7,8 @@
 #include "store/records.h"
 #include "util/order.h"
 
-/* The source and the destination of a move are stored within this time of each other. The source
- * comes first if an attempt to store the destination fails. */
-#define MOVE_S 600
-/* Each version of a name gets a second of its own, so its time can be somewhat ahead. */
-#define AHEAD_S 5
+/* The times of the two ends of a move can come from different clocks. */
+#define SKEW_S 600
 
 /* ---- versions and their names ---- */
 
@@ -350,6 +347,44 @@ out:
 	return r;
 }
 
+/* ---- moves between folders ---- */
+
+/* Returns version_info.borrowed of @entry, or 0 if it cannot be read. */
+static int64_t read_borrowed(const struct store_txn *txn, const char *folder,
+			     const struct history *history, const struct history_entry *entry)
+{
+	struct version_info info = { .borrowed = 0 };
+	struct note note = { .kind = NOTE_LAST_VERSION };
+	struct pin pin;
+
+	history_cid(history, entry, &note.cid);
+	strcpy(note.folder, folder);
+	if (entry->state == HISTORY_LAST_VERSION)
+		return notes_borrowed(txn, &note);
+	pin_init(&pin);
+	if (pinset_read(txn, &note.cid, &pin, NULL) == 0)
+		version_info_read(&pin, &info);
+	pin_deinit(&pin);
+	return info.borrowed;
+}
+
+bool last_versions_lack_move(const struct store_txn *txn, const struct pin *pin, int64_t borrowed)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	struct history history = { 0 };
+	bool lacks = borrowed > 0;
+
+	name_folder(pin->name.p, pin->name.n, folder);
+	if (lacks && history_read(txn, folder, &history) == 0)
+		for (size_t i = history.n; lacks && i-- > 0;)
+			lacks =
+			    history.entries[i].copy != HISTORY_COMPLETE ||
+			    history.entries[i].removed ||
+			    read_borrowed(txn, folder, &history, &history.entries[i]) != borrowed;
+	history_deinit(&history);
+	return lacks;
+}
+
 /* ---- how long a last version stays ---- */
 
 /* The comparison of one last version with the other versions of its folder. */
@@ -359,17 +394,36 @@ struct trial {
 	const struct history *history; /* that of its name */
 	const struct history_entry *last;
 	struct version_vector vector;
+	int64_t borrowed;
+	struct awaited_moves moves; /* It is zeroed once no move can concern the version. */
 
 	/* The present version. Its vector is empty if there is none. */
 	struct history_entry present;
 	struct version_vector present_vector;
 	bool is_covered; /* The present version covers the last one. */
+	bool has_move;   /* The result of has_move_until for the present version. */
 
-	/* When the earliest known version was stored that makes the last one unneeded, or
-	 * INT64_MAX. */
-	int64_t succeeded;
-	bool needs_earliest; /* Otherwise the search ends at any such version. */
+	bool has_successor; /* Another version makes the last one unneeded. */
 };
+
+static bool precedes(const struct trial *trial, int64_t move)
+{
+	return move > 0 && trial->last->stored - SKEW_S <= move;
+}
+
+/* Returns whether files that are still awaited may have left the folder between the last version
+ * and @entry. If the time of the last move has gone back, an import has undone that move. */
+static bool has_move_until(const struct trial *trial, const char *folder,
+			   const struct history *history, const struct history_entry *entry)
+{
+	int64_t borrowed;
+
+	if (!precedes(trial, trial->moves.latest))
+		return false;
+	borrowed = read_borrowed(trial->txn, folder, history, entry);
+	return borrowed < trial->borrowed ||
+	       (borrowed > trial->borrowed && precedes(trial, trial->moves.marked));
+}
 
 /* Returns 1 if the copy of @entry is checked, and has no hole that the last version lacks.
  * Otherwise returns 0 or -ENOMEM. A last version has no status, so only its check record tells of
@@ -431,7 +485,7 @@ static bool follows(const struct trial *trial, const struct history_entry *entry
 	       version_vector_supersedes(vector, &trial->vector);
 }
 
-/* Sets trial.succeeded from the versions in @history. Returns 0 or -errno. */
+/* Sets trial.has_successor from the versions in @history. Returns 0 or -errno. */
 static int find_successor(struct trial *trial, const char *folder, const struct history *history)
 {
 	struct version_vector vector = { 0 };
@@ -440,15 +494,15 @@ static int find_successor(struct trial *trial, const char *folder, const struct 
 	for (size_t i = 0; r == 0 && i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		if (trial->succeeded != INT64_MAX && !trial->needs_earliest)
+		if (trial->has_successor)
 			break;
-		if (entry != trial->last && entry->stored < trial->succeeded)
+		if (entry != trial->last)
 			r = is_as_good(trial, history, entry);
 		if (r != 1)
 			continue;
 		r = last_versions_read_vector(trial->txn, folder, history, entry, &vector);
-		if (r == 0 && follows(trial, entry, &vector))
-			trial->succeeded = entry->stored;
+		trial->has_successor = r == 0 && follows(trial, entry, &vector) &&
+				       !has_move_until(trial, folder, history, entry);
 	}
 	version_vector_deinit(&vector);
 	return r;
@@ -476,6 +530,7 @@ static int find_present(struct trial *trial, const char *folder, const struct hi
 		best = entry;
 		trial->present = *entry;
 		trial->is_covered = covers;
+		trial->has_move = has_move_until(trial, folder, history, entry);
 		r = version_vector_copy(&trial->present_vector, &vector);
 	}
 	version_vector_deinit(&vector);
@@ -510,15 +565,15 @@ static int follow_rename(struct trial *trial, const struct last_context *context
 }
 
 /* Returns 1 if the last version, whose folder is gone, may have the only copy of moved files. It
- * has not if a later version of that folder is as good, or was removed. Otherwise returns 0 or
- * -errno. */
-static int is_moving(const struct trial *trial, int64_t awaited_move)
+ * has not if a later version of that folder is as good, or was removed, without a move in between.
+ * Otherwise returns 0 or -errno. */
+static int is_moving(const struct trial *trial)
 {
 	const struct history *history = trial->history;
 	struct version_vector vector = { 0 };
 	int r = 0;
 
-	if (trial->last->removed || awaited_move == 0 || trial->last->stored > awaited_move)
+	if (!precedes(trial, trial->moves.latest))
 		return 0;
 	for (size_t i = 0; r == 0 && i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
@@ -530,53 +585,47 @@ static int is_moving(const struct trial *trial, int64_t awaited_move)
 		r = last_versions_read_vector(trial->txn, trial->note->folder, history, entry,
 					      &vector);
 		if (r == 0)
-			r = !are_unrelated(&vector, &trial->vector);
+			r = !are_unrelated(&vector, &trial->vector) &&
+			    !has_move_until(trial, trial->note->folder, history, entry);
 	}
 	version_vector_deinit(&vector);
 	return r < 0 ? r : !r;
 }
 
-/* Returns whether files may have been moved out of the last version. This peer may have missed
- * versions, so each change from its replacement until the Unix time @until counts. */
-static bool may_be_source(const struct trial *trial, const struct awaited_moves *moves,
-			  int64_t until)
-{
-	const int64_t replaced = moves->n > 0 ? notes_replaced(trial->txn, trial->note) : 0;
-
-	if (until < replaced)
-		until = replaced;
-	for (size_t i = 0; i < moves->n; i++)
-		if (trial->note->stored - AHEAD_S <= moves->times[i] &&
-		    replaced - MOVE_S <= moves->times[i] && moves->times[i] - MOVE_S <= until)
-			return true;
-	return false;
-}
-
 /* Returns an enum last_fate, or -errno. */
 static int decide(struct trial *trial, const struct last_context *context, struct cid *ret_present)
 {
-	const struct awaited_moves *moves = &context->moves;
-	int r = find_present(trial, trial->note->folder, trial->history);
 	bool is_gone;
+	int r;
 
+	/* A removed version has no successor, so it has the mark of a last move itself. */
+	if (!trial->last->removed)
+		trial->moves = context->moves;
+	else if (trial->borrowed > trial->last->stored && precedes(trial, context->moves.marked))
+		return LAST_KEEP;
+	r = find_present(trial, trial->note->folder, trial->history);
 	if (r == 0 && !trial->is_covered)
 		r = follow_rename(trial, context);
 	if (r < 0)
 		return r;
 	is_gone = !trial->is_covered &&
 		  (version_vector_is_empty(&trial->present_vector) || trial->present.suffixed);
-	if (is_gone || are_unrelated(&trial->present_vector, &trial->vector))
-		r = is_moving(trial, moves->latest);
-	if (r != 0)
-		return r < 0 ? r : LAST_KEEP;
-	if (is_gone)
-		return may_be_source(trial, moves, 0) ? LAST_KEEP : LAST_UNPIN;
-	r = find_successor(trial, trial->note->folder, trial->history);
+	if (is_gone || are_unrelated(&trial->present_vector, &trial->vector)) {
+		r = is_moving(trial);
+		if (r != 0)
+			return r < 0 ? r : LAST_KEEP;
+		trial->moves = (struct awaited_moves){ 0 };
+		trial->has_move = false;
+	}
+	if (!is_gone)
+		r = find_successor(trial, trial->note->folder, trial->history);
 	if (r < 0)
 		return r;
-	if (trial->succeeded != INT64_MAX)
-		return may_be_source(trial, moves, trial->succeeded) ? LAST_KEEP : LAST_UNPIN;
-	if (trial->present.remote && may_be_source(trial, moves, trial->present.stored))
+	if (is_gone || trial->has_successor)
+		return LAST_UNPIN;
+	if (trial->has_move &&
+	    (trial->present.remote ||
+	     !last_versions_sum_up_holes(trial->txn, &trial->present_vector.cid).has_accepted))
 		return LAST_KEEP;
 	cid_copy(ret_present, &trial->present_vector.cid);
 	return trial->present.remote ? LAST_HAND_OVER : LAST_KEEP;
@@ -586,11 +635,9 @@ int last_versions_judge(const struct store_txn *txn, const struct note *note,
 			const struct history *history, const struct last_context *context,
 			struct last_verdict *ret)
 {
-	struct trial trial = { .txn = txn,
-			       .note = note,
-			       .history = history,
-			       .succeeded = INT64_MAX,
-			       .needs_earliest = context->moves.n > 0 };
+	struct trial trial = {
+		.txn = txn, .note = note, .history = history, .borrowed = notes_borrowed(txn, note)
+	};
 	struct cid present = { .len = 0 };
 	int r;
 

@@ -63,20 +63,21 @@ enum last_fate {
 	LAST_UNPIN,
 };
 
-#define AWAITED_MOVES_MAX 64
-
 /*
- * A move of files to another folder is *awaited* until this peer has fetched the new version of
- * that folder. Meanwhile, its only copy of those files may be in a last version that was stored
- * before the move. No pin names the source of a move, so only these Unix times can tell.
+ * A move of files to another folder is *awaited* until the new version of that folder is fetched.
+ * Meanwhile, the only copy of those files may be in a last version that was stored before the move.
+ * Two versions of a folder have a move between them if their version_info.borrowed differs. No pin
+ * says where the files went, and they can have moved on, so any later awaited move counts.
+ *
+ * The members are Unix times, 0 if there is no such move, or INT64_MAX if that is not known yet.
  */
 struct awaited_moves {
-	/* The latest move, 0 if there is none, or INT64_MAX if that is not known yet. An import
-	 * counts too, since it can undo a move. */
-	int64_t latest;
-	int64_t times[AWAITED_MOVES_MAX]; /* the distinct times of the first @n moves by users */
-	size_t n;
+	int64_t latest; /* An import counts too, since it can undo a move. */
+	int64_t marked; /* the latest version_info.borrowed */
 };
+
+/* Returns whether @pin has a move, at the time @borrowed, that no whole version here includes. */
+bool last_versions_lack_move(const struct store_txn *txn, const struct pin *pin, int64_t borrowed);
 
 /* What the store cannot tell about a last version. */
 struct last_context {
@@ -97,8 +98,8 @@ struct last_verdict {
  * is the newest one that covers it, or else the newest pin with its name, unless that is suffixed.
  * A later relative with holes counts as covering it if that relative has forgotten actors.
  * The first matching rule decides:
- * 1. A move is awaited, and its folder has gone since, or may have changed around that time,
- *    before the next version of which this peer has a copy: LAST_KEEP.
+ * 1. A move is awaited, and this is the last copy here before its folder went, or took part in a
+ *    move: LAST_KEEP. So each end of a move keeps one version, and other folders keep none.
  * 2. It has no present version: LAST_UNPIN.
  * 3. A later version has a checked copy without a new hole: LAST_UNPIN. If the present version
  *    covers the last one, the later one must do so too, so that each side of a merge stays.

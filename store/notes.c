@@ -74,24 +74,24 @@ static int index_put(struct store_txn *txn, const uint8_t note_key[NOTE_KEY_BYTE
 	return r == MDB_KEYEXIST ? 0 : lmdb_errno(r);
 }
 
-/* The time @replaced is stored in the index, because earlier releases refuse a longer note. */
-static int put_replaced(struct store_txn *txn, const struct note *note, int64_t replaced)
+/* The time @borrowed is stored in the index, because earlier releases refuse a longer note. */
+static int put_borrowed(struct store_txn *txn, const struct note *note, int64_t borrowed)
 {
 	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
 	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped);
 
-	return meta_put_row(txn, key, val_of(&replaced, sizeof(replaced)));
+	return meta_put_row(txn, key, val_of(&borrowed, sizeof(borrowed)));
 }
 
-int64_t notes_replaced(const struct store_txn *txn, const struct note *note)
+int64_t notes_borrowed(const struct store_txn *txn, const struct note *note)
 {
 	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
 	MDB_val key = swap_key(key_of(note, bytes).mv_data, swapped), val;
-	int64_t replaced = 0;
+	int64_t borrowed = 0;
 
-	if (meta_get_row(txn, key, &val) == 0 && val.mv_size >= sizeof(replaced))
-		memcpy(&replaced, val.mv_data, sizeof(replaced));
-	return replaced;
+	if (meta_get_row(txn, key, &val) == 0 && val.mv_size >= sizeof(borrowed))
+		memcpy(&borrowed, val.mv_data, sizeof(borrowed));
+	return borrowed;
 }
 
 static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
@@ -251,20 +251,20 @@ int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n
 {
 	struct note_head head;
 	struct note note;
-	int64_t replaced;
+	int64_t borrowed;
 	int r = 0;
 
-	for (size_t at = 0; r == 0 && at < n; at += value_len(&head) + sizeof(replaced)) {
+	for (size_t at = 0; r == 0 && at < n; at += value_len(&head) + sizeof(borrowed)) {
 		MDB_val val;
 
 		memcpy(&head, data + at, sizeof(head));
 		val = val_of(data + at, value_len(&head));
-		memcpy(&replaced, data + at + val.mv_size, sizeof(replaced));
+		memcpy(&borrowed, data + at + val.mv_size, sizeof(borrowed));
 		r = parse(NOTE_LAST_VERSION, &val, &note);
 		if (r == 0)
 			r = put_value(txn, &note, val);
 		if (r == 0)
-			r = put_replaced(txn, &note, replaced);
+			r = put_borrowed(txn, &note, borrowed);
 	}
 	return r;
 }
@@ -355,7 +355,7 @@ static int format_last_version(const struct pin *pin, const struct version_info 
 	if (r == 0)
 		r = format(&note, &encoded, out);
 	if (r == 0)
-		r = buf_append(out, &version->replaced, sizeof(version->replaced));
+		r = buf_append(out, &version->borrowed, sizeof(version->borrowed));
 	if (r < 0)
 		buf_deinit(out);
 	buf_deinit(&encoded);

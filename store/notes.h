@@ -72,8 +72,8 @@ int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, 
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		      struct version_vector *ret);
 
-/* Returns the Unix time at which the last version @note became an earlier one, or 0 if unknown. */
-int64_t notes_replaced(const struct store_txn *txn, const struct note *note);
+/* Returns version_info.borrowed of the last version @note, or 0 if it is unknown. */
+int64_t notes_borrowed(const struct store_txn *txn, const struct note *note);
 
 /* Calls version_vector_of_origin for the escaped name @folder. Returns 0 or -ENOMEM. */
 int notes_derive_vector(const char *folder, const struct cid *cid, struct version_vector *ret);

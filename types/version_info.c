@@ -244,7 +244,7 @@ int version_info_write(struct pin *pin, const struct version_info *info)
 	set_time(&editor, KEY_SINCE, earlier ? 0 : info->since);
 	set_number(&editor, KEY_CLOCK, earlier ? 0 : info->clock);
 	set_flag(&editor, KEY_SHRUNK, info->shrunk && (!earlier || info->end == VERSION_REPLACED));
-	set_time(&editor, KEY_BORROWED, earlier ? 0 : info->borrowed);
+	set_time(&editor, KEY_BORROWED, info->borrowed);
 	set_number(&editor, KEY_SIZE, info->size);
 	set_time(&editor, KEY_UNTIMED, made ? info->untimed : 0);
 	set_text(&editor, KEY_END, end_names[info->end]);

@@ -81,15 +81,13 @@ struct version_info {
 	 */
 	uint64_t clock;
 	/*
-	 * When content was last moved into this name from another name; 0 if never. For example,
-	 * `mv files/a/x files/b/` sets @borrowed in the new version of files/b, and later versions
-	 * of files/b inherit the value.
+	 * When content was last moved between this name and another; 0 if never. For example,
+	 * `mv files/a/x files/b/` sets @borrowed to @stored in the new versions of both folders,
+	 * and later versions inherit the value. If files/a is removed before it gets a new version,
+	 * the removed version gets a value above @stored.
 	 *
-	 * The time protects x while a peer is still fetching the new version of files/b. Until the
-	 * fetch ends, the peer's only copy of x may be in an old version of files/a. Normally the
-	 * peer unpins such a version from Kubo once both the version and the name files/a have left
-	 * the pinset. If the old version was stored at or before the time @borrowed, it may contain
-	 * x, so the peer delays the unpin until the fetch ends.
+	 * Until a peer has fetched files/b, its only copy of x may be in an old version of files/a.
+	 * These times tell which version that is (store/last_versions.h).
 	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */

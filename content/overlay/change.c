@@ -288,11 +288,26 @@ int change_borrow(struct overlay *overlay, struct change *to, struct change *fro
 	return change_commit(overlay, to, &state);
 }
 
+/* The holders need to know both ends of a move; see version_info.borrowed. */
+static int mark_source(struct overlay *overlay, struct change *change)
+{
+	struct name_state state;
+
+	change_read_state(overlay, change, &state);
+	state.borrows = true;
+	return change_commit(overlay, change, &state);
+}
+
 int change_note_move(struct overlay *overlay, struct change *to, struct change *from)
 {
+	int r;
+
 	if (to == from)
 		return 0;
 	assert(to && from);
+	r = from->borrows ? 0 : mark_source(overlay, from);
+	if (r < 0)
+		return r;
 	/* The order of the two names relies on snapshots that are taken after the move. */
 	change_end_replay(to);
 	change_end_replay(from);

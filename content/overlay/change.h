@@ -144,7 +144,7 @@ struct change {
 
 	/* A Unix time in seconds. All changes of the name before this time are safe. */
 	int64_t safe_s;
-	/* This name may contain content that was moved or linked here from other top-level names.
+	/* Content may have been moved or linked between this top-level name and others.
 	 * Its changes may then need blocks of the pins of those names. */
 	bool borrows;
 	/* If the user has renamed or moved the whole name, as with `mv old new`, this field of

@@ -183,7 +183,7 @@ struct name_state {
 	 * removed since. */
 	uint64_t moved_root;
 	bool moved; /* the name last disappeared through a rename, not a removal */
-	/* Content was possibly moved or linked into this name from other top-level names. */
+	/* Content was possibly moved or linked between this top-level name and others. */
 	bool borrows;
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was flushed */

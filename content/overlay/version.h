@@ -43,8 +43,7 @@ struct version_pin {
 	bool replaces;
 	bool moved; /* a removal is caused by mv, not by rm */
 	bool anew;  /* the name was removed since @base, and created again */
-	/* The version may have content that came from other top-level names, as after `mv files/a/x
-	 * files/b/`. */
+	/* Content may have been moved between this top-level name and others. */
 	bool borrows;
 	bool partial;  /* the pin is an incompletely written file, named NAME.partial-ID */
 	uint64_t size; /* total size of the version's blocks, in bytes; 0: unknown */

@@ -251,7 +251,7 @@ static int supersede_if_due(void *arg, const struct found *pin)
 		return supersede_pin(&build->superseding, pin, VERSION_REPLACED, &draft_end);
 	if (!cid_defined(&change->cid))
 		return supersede_pin(&build->superseding, pin,
-				     change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
+				     change->moved ? VERSION_MOVED : VERSION_REMOVED, &build->edit);
 	if (change->vector && has_other_name(build, pin))
 		return supersede_pin(&build->superseding, pin, VERSION_MOVED, NULL);
 	return supersede_pin(&build->superseding, pin, VERSION_REPLACED, &build->edit);
@@ -494,12 +494,25 @@ static int check_pin(void *arg, const struct found *pin)
 	return 0;
 }
 
+static int64_t borrowed_of(const struct store_txn *txn, const struct merge_part *input)
+{
+	struct version_info info = { .borrowed = 0 };
+	struct pin pin;
+
+	pin_init(&pin);
+	if (pinset_read(txn, &input->cid, &pin, NULL) == 0)
+		version_info_read(&pin, &info);
+	pin_deinit(&pin);
+	return info.borrowed;
+}
+
 /* Describes the result @i as an edit of the first input. The caller frees @ret_vector. */
 static int read_result(const struct new_merge *merge, size_t i, const struct store_txn *txn,
 		       struct version_change *ret, struct version_vector *ret_vector)
 {
 	const struct merge_part *result = &merge->parts[i], *own = &merge->parts[merge->n_results];
 	const uint8_t *vectors = (const uint8_t *)(merge->parts + merge->n_parts);
+	const int64_t borrowed = borrowed_of(txn, own);
 
 	*ret = (struct version_change){ .name = result->name,
 					.base_is_safe = history_is_usable(txn, &own->cid),
@@ -508,8 +521,12 @@ static int read_result(const struct new_merge *merge, size_t i, const struct sto
 					.vector = ret_vector };
 	cid_copy(&ret->cid, &result->cid);
 	cid_copy(i == 0 ? &ret->base : &ret->source, &own->cid);
+	/* The result inherits the time of a move only if it has exactly the moves of each input.
+	 * The substitute for a lost root may lack them. */
+	ret->borrows = merge->is_salvage && !ret->base_is_safe && borrowed > 0;
 	for (size_t k = merge->n_results; k < merge->n_parts; k++)
-		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0;
+		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0 ||
+				borrowed_of(txn, &merge->parts[k]) != borrowed;
 	return version_vector_decode(vectors + result->vector_at, result->vector_len, ret_vector);
 }
 

@@ -31,7 +31,7 @@ struct version_change {
 	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
 	/* Seconds since the user made the oldest of the edits that this version stores. */
 	int64_t age_s;
-	/* @borrows is true if content came into the version from another top-level name, as by mv.
+	/* @borrows is true if content was moved between this top-level name and another.
 	 * @anew is true if the name was removed and created again since @base. */
 	bool borrows, anew;
 

@@ -81,14 +81,16 @@ int retention_supersede(struct pin *pin, enum version_end end, const struct rete
 {
 	struct version_info info;
 
-	assert(end != VERSION_PRESENT && (end == VERSION_REPLACED) == (edit != NULL));
+	assert(end != VERSION_PRESENT && (end != VERSION_REPLACED || edit));
 	version_info_read(pin, &info);
 	info.pending_s = retention_period(&info, end, edit, clock);
 	info.end = end;
 	info.replaced = clock->now;
 	info.dated = 0;
 	info.suffixed = false;
-	info.shrunk = edit && version_is_made(&info) && shrinks(&info, edit);
+	info.shrunk = end == VERSION_REPLACED && version_is_made(&info) && shrinks(&info, edit);
+	if (end == VERSION_REMOVED && edit && edit->borrows)
+		info.borrowed = info.stored + 1;
 	if (info.pending_s > 0 && clock->confirmed)
 		set_pending_expiry(pin, &info, clock->now);
 	return version_info_write(pin, &info);
@@ -107,7 +109,7 @@ int retention_describe(struct pin *pin, const struct version_info *before,
 				     .untimed = edit->untimed };
 
 	if (edit->borrows)
-		info.borrowed = clock->now;
+		info.borrowed = info.stored;
 	else if (before)
 		info.borrowed = before->borrowed;
 	info.shrunk =

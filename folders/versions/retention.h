@@ -98,7 +98,7 @@ struct retention_edit {
 	 * have been current at a full hour. So it will get the long retention period
 	 * (versions_days) when it is superseded. */
 	bool returns;
-	/* Content came into the version from another top-level name, as by mv. */
+	/* Content was moved between this top-level name and another. */
 	bool borrows;
 	/* The name was removed and created again since the previous version. */
 	bool anew;
@@ -108,7 +108,7 @@ struct retention_edit {
 };
 
 /* Makes the present @pin an earlier version, for the reason @end, and gives it its retention
- * period. @edit describes the successor if @end is VERSION_REPLACED, and must be NULL otherwise.
+ * period. @edit describes the change, and may be NULL unless @end is VERSION_REPLACED.
  * Returns 0 or -ENOMEM. */
 int retention_supersede(struct pin *pin, enum version_end end, const struct retention_edit *edit,
 			const struct retention_clock *clock);

@@ -80,9 +80,8 @@ struct superseding {
 };
 
 /* Adds an item that makes @pin an earlier version, unless the request already has an item for the
- * pin or has reached its limits. @end is the reason for superseding the pin. If it is
- * VERSION_REPLACED, @edit describes the new version; otherwise @edit must be NULL. Returns 0 or
- * -ENOMEM. */
+ * pin or has reached its limits. @end is the reason for superseding the pin. For @edit, see
+ * retention_supersede. Returns 0 or -ENOMEM. */
 int supersede_pin(struct superseding *superseding, const struct found *pin, enum version_end end,
 		  const struct retention_edit *edit);
 

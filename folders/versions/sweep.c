@@ -23,6 +23,7 @@
 #include "folders/versions/record_scan.h"
 #include "folders/versions/removed_names.h"
 #include "folders/versions/versions.h"
+#include "store/hearsay.h"
 #include "store/holes.h"
 #include "store/last_versions.h"
 #include "store/pinset.h"
@@ -59,7 +60,7 @@ struct moves {
  * pass. */
 struct pass {
 	uv_work_t work;
-	bool searches_all;
+	bool searches_all, holds_copies;
 	/* An array of uint64_t: the pins that may be versions. The pass drops those that are
 	 * not. */
 	struct buf serials;
@@ -183,34 +184,42 @@ static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t
 	return buf_append(&pass->records.opening, &serial, sizeof(serial));
 }
 
-static void add_time(struct awaited_moves *moves, int64_t time)
+static void add_move(struct moves *moves, int64_t marked, int64_t arrived, bool has_failed)
 {
-	for (size_t i = 0; i < moves->n; i++)
-		if (moves->times[i] == time)
-			return;
-	if (moves->n < AWAITED_MOVES_MAX)
-		moves->times[moves->n++] = time;
+	const int64_t latest = arrived > marked ? arrived : marked;
+
+	if (latest > moves->awaited.latest)
+		moves->awaited.latest = latest;
+	if (marked > moves->awaited.marked)
+		moves->awaited.marked = marked;
+	moves->has_failed |= latest > 0 && has_failed;
 }
 
-/* Notes the last move into the present version @cid, which this peer does not have whole. The
- * pinset does not tell which pins an import has brought back, so any late arrival counts. Damage
- * after the fetch makes no move awaited. */
-static void note_move(struct moves *moves, const struct store_txn *txn, const struct cid *cid,
+/* Notes the last move of the present version @pin, which this peer does not have whole. The pinset
+ * does not tell which pins an import has brought back, so any late arrival counts. Damage after the
+ * fetch makes no move awaited. */
+static void note_move(struct moves *moves, const struct store_txn *txn, const struct pin *pin,
 		      const struct version_info *info, const struct status_row *status,
 		      int64_t arrived)
 {
-	const struct hole_summary holes = last_versions_sum_up_holes(txn, cid);
+	const struct hole_summary holes = last_versions_sum_up_holes(txn, &pin->cid);
 	const bool is_late = version_is_made(info) && arrived - PROMPT_S > info->stored &&
 			     (!status->was_pinned || holes.has_unfetched);
-	const int64_t moved = is_late && arrived > info->borrowed ? arrived : info->borrowed;
 
-	if (!holes.has_unfetched && holes_is_usable(txn, cid))
-		return;
-	if (moved > moves->awaited.latest)
-		moves->awaited.latest = moved;
-	if (info->borrowed > 0)
-		add_time(&moves->awaited, info->borrowed);
-	moves->has_failed |= moved > 0 && holes.has_accepted;
+	if (holes.has_unfetched || !holes_is_usable(txn, &pin->cid))
+		add_move(moves,
+			 last_versions_lack_move(txn, pin, info->borrowed) ? info->borrowed : 0,
+			 is_late ? arrived : 0, holes.has_accepted);
+}
+
+/* Notes the last move of the present version @cid of other holders, if they lack blocks of it. */
+static void note_remote_move(struct moves *moves, const struct store_txn *txn,
+			     const struct cid *cid, int64_t borrowed)
+{
+	struct hole_facts root;
+
+	if (borrowed > 0 && (hearsay_has_copy(txn, cid) || hearsay_find_hole(txn, cid, &root) == 1))
+		add_move(moves, borrowed, 0, true);
 }
 
 static bool takes_space(const struct store_txn *txn, const struct pin *pin,
@@ -248,8 +257,10 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	version_info_read(pin, &entry.info);
 	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
 	    !version_is_earlier(&entry.info))
-		note_move(&pass->moves, txn, &pin->cid, &entry.info, &status,
-			  row.changed_ns / NS_PER_S);
+		note_move(&pass->moves, txn, pin, &entry.info, &status, row.changed_ns / NS_PER_S);
+	if (status.status == STATUS_REMOTE && pass->holds_copies &&
+	    !version_is_earlier(&entry.info))
+		note_remote_move(&pass->moves, txn, &pin->cid, entry.info.borrowed);
 	r = vanished_note_pin(&pass->records.vanished, pin);
 	if (r < 0)
 		return r;
@@ -609,6 +620,7 @@ void sweep_tick(struct folders *folders)
 	if (!is_pass_due(sweep, &clock))
 		return;
 	*pass = (struct pass){ .searches_all = sweep->search_due,
+			       .holds_copies = !folders->cluster->opt.on_demand,
 			       .serials = pass->serials,
 			       .rules = record_rules_of(folders),
 			       .removed.dismissals = &pass->dismissals,
@@ -658,7 +670,7 @@ bool sweep_read_context(struct folders *folders, struct last_context *ret)
 	*ret = (struct last_context){ sweep->moves.awaited, list_relatives, folders };
 	if (sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
 	    sweep->invalidations != folders->cluster->invalidations)
-		ret->moves.latest = INT64_MAX;
+		ret->moves.latest = ret->moves.marked = INT64_MAX;
 	return sweep->moves.are_known;
 }
 

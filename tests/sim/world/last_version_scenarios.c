@@ -120,24 +120,145 @@ static void expect_kept(struct machine *machine, struct cid *version, bool is_ex
 		      copies_block_text(version).s);
 }
 
-static void files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_version(void)
+/* Makes the folders "trip", "work" and "home". Returns the version of "trip". */
+static struct cid share_three_folders(void)
 {
-	struct cid before;
-
 	share_a_folder(3);
-	save(alice, "work/report.txt");
+	save(alice, "work/days/report.txt");
+	save(alice, "home/bill.txt");
 	settle();
-	before = block_of(alice, "trip");
+	return block_of(alice, "trip");
+}
+
+/* Lets bob move @from to @to, and send only the folder that has lost the file. */
+static void move_unsent(const char *from, const char *to)
+{
+	const struct cid before = block_of(bob, place_of(from).top);
+
 	block_kubo(bob);
-	move_file(bob, "trip/plan.txt", "work/plan.txt");
+	move_file(bob, from, to);
 	wait_for(MINUTE);
-	send_all_but(bob, "trip", &before);
+	send_all_but(bob, place_of(from).top, &before);
 	wait_for(MINUTE);
+}
+
+static void lose_bob_for_a_week(void)
+{
 	destroy_machine(bob);
 	remove_peer(alice, bob);
 	let_a_week_pass();
-	expect_kept(alice, &before, true);
-	expect_report(alice, "keeps the version of files/trip", true);
+}
+
+static void expect_source_kept(struct machine *machine, struct cid *version)
+{
+	expect_kept(machine, version, true);
+	expect_report(machine, cid_text(version).s, true);
+}
+
+static void each_source_of_several_moves_into_a_lost_folder_is_kept(void)
+{
+	struct cid trip = share_three_folders(), home = block_of(alice, "home");
+
+	move_unsent("trip/plan.txt", "work/plan.txt");
+	wait_for(12 * MINUTE);
+	move_unsent("home/bill.txt", "work/bill.txt");
+	lose_bob_for_a_week();
+	expect_source_kept(alice, &home);
+	expect_source_kept(alice, &trip);
+}
+
+/* Lets bob move the plan to work/days, of which the others never get the first block. */
+static void move_into_a_hole(void)
+{
+	struct cid days;
+
+	move_unsent("trip/plan.txt", "work/days/plan.txt");
+	days = block_of(bob, "work/days");
+	send_all_but(bob, "work", &days);
+	wait_for(MINUTE);
+}
+
+static void the_source_of_a_move_stays_until_the_hole_is_removed_under_any_name(void)
+{
+	struct cid trip = share_three_folders();
+
+	move_into_a_hole();
+	lose_bob_for_a_week();
+	rename_folder(alice, "work", "job");
+	wait_for(2 * MINUTE);
+	expect_source_kept(alice, &trip);
+	remove_unreadable(alice, "job/days");
+	wait_for(2 * MINUTE);
+	expect_kept(alice, &trip, false);
+}
+
+static void the_source_of_a_move_stays_after_a_merge_of_its_destination(void)
+{
+	struct cid trip = share_three_folders();
+
+	unplug(carol);
+	move_into_a_hole();
+	save(carol, "work/letter.txt");
+	wait_for(STORE_TIME);
+	plug_in(carol);
+	lose_bob_for_a_week();
+	expect_source_kept(alice, &trip);
+}
+
+static void the_source_of_a_lost_move_stays_although_its_folder_is_removed(void)
+{
+	struct cid trip = share_three_folders();
+
+	block_kubo(bob);
+	move_file(bob, "trip/plan.txt", "work/plan.txt");
+	remove_folder(bob, "trip");
+	wait_for(MINUTE);
+	lose_bob_for_a_week();
+	expect_source_kept(alice, &trip);
+}
+
+static void the_source_of_a_move_stays_if_other_holders_lack_the_destination(void)
+{
+	struct cid trip, work;
+
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	add_member(carol, HOLDER);
+	save(alice, "work/report.txt");
+	settle();
+	set_copies(alice, "work", "1");
+	settle();
+	trip = block_of(alice, "trip");
+	work = block_of(alice, "work");
+	look(bob, "trip/plan.txt");
+	look(bob, "work/report.txt");
+	need(should_hold(alice, &work) != should_hold(carol, &work));
+	move_unsent("trip/plan.txt", "work/plan.txt");
+	lose_bob_for_a_week();
+	expect_source_kept(alice, &trip);
+	expect_source_kept(carol, &trip);
+}
+
+static void a_lost_move_keeps_no_version_of_other_folders(void)
+{
+	struct cid trip = share_three_folders(), home = block_of(alice, "home");
+
+	save(alice, "home/bill.txt");
+	move_unsent("trip/plan.txt", "work/plan.txt");
+	lose_bob_for_a_week();
+	expect_source_kept(alice, &trip);
+	expect_kept(alice, &home, false);
+}
+
+static void a_move_that_has_arrived_keeps_nothing_after_a_later_loss(void)
+{
+	struct cid trip = share_three_folders();
+
+	move_file(alice, "trip/plan.txt", "work/plan.txt");
+	settle();
+	upload_half(bob, "work/film");
+	lose_bob_for_a_week();
+	expect_kept(alice, &trip, false);
 }
 
 static void a_holder_that_has_missed_versions_keeps_its_last_one_before_a_lost_move(void)
@@ -377,7 +498,13 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(an_old_dump_does_not_destroy_a_folder_that_was_renamed_since),
 	SCENARIO(an_old_dump_leaves_the_unchanged_files_readable),
 	SCENARIO(a_rename_by_a_machine_that_then_dies_does_not_destroy_the_folder),
-	SCENARIO(files_that_were_moved_to_a_folder_that_never_arrives_stay_in_a_kept_version),
+	SCENARIO(each_source_of_several_moves_into_a_lost_folder_is_kept),
+	SCENARIO(the_source_of_a_move_stays_until_the_hole_is_removed_under_any_name),
+	SCENARIO(the_source_of_a_move_stays_after_a_merge_of_its_destination),
+	SCENARIO(the_source_of_a_lost_move_stays_although_its_folder_is_removed),
+	SCENARIO(the_source_of_a_move_stays_if_other_holders_lack_the_destination),
+	SCENARIO(a_lost_move_keeps_no_version_of_other_folders),
+	SCENARIO(a_move_that_has_arrived_keeps_nothing_after_a_later_loss),
 	SCENARIO(a_holder_that_has_missed_versions_keeps_its_last_one_before_a_lost_move),
 	SCENARIO(an_old_dump_does_not_destroy_a_renamed_folder_without_stamps),
 	SCENARIO(a_lasting_hole_keeps_one_version_however_often_its_folder_is_edited),

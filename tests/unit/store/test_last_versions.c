@@ -30,6 +30,7 @@ struct version {
 	uint64_t alice, bob; /* the numbers of their last edits, or 0 */
 	const char *name;    /* The default is "photos". */
 	int64_t stored;      /* The default is the number of the version. */
+	int64_t borrowed;
 	bool is_removed, is_suffixed, is_foreign;
 };
 
@@ -71,7 +72,7 @@ static void make_pin(unsigned number, const struct version *version, struct pin 
 		 ret);
 	version_info_read(ret, &info);
 	info.stored = ret->timestamp = version->stored ? version->stored : number;
-	info.borrowed = version->name ? info.stored : 0;
+	info.borrowed = version->name ? info.stored : version->borrowed;
 	info.suffixed = version->is_suffixed;
 	assert_int_equal(0, version_info_write(ret, &info));
 	if (!version->alice && !version->bob)
@@ -399,6 +400,16 @@ RECORDS_TEST(a_copy_with_unlisted_holes_is_usable_but_replaces_no_other)
 }
 
 /* ---- names ---- */
+
+RECORDS_TEST(an_import_that_undoes_a_move_keeps_one_version_of_the_destination)
+{
+	put(f, 1, LAST, WHOLE, .bob = 1, .borrowed = 1);
+	put(f, 2, LAST, WHOLE, .bob = 2, .borrowed = 1);
+	put(f, 3, PRESENT, WHOLE, .bob = 3);
+	assert_int_equal(LAST_UNPIN, fate_during_move(f, 1, 3));
+	assert_int_equal(LAST_KEEP, fate_during_move(f, 2, 3));
+	assert_int_equal(LAST_UNPIN, fate_of(f, 2));
+}
 
 RECORDS_TEST(a_kept_version_follows_its_folder_to_another_name)
 {
