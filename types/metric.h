@@ -28,7 +28,8 @@ struct metric {
 	/* When the cluster chooses the peers that are to store a pin, it prefers those whose metric
 	 * has a higher weight. */
 	int64_t weight;
-	int64_t received_ns; /* when the metric arrived; set by the receiver */
+	int64_t received_ns;      /* when the metric arrived; set by the receiver */
+	int64_t received_boot_ms; /* the same moment by clock_boot_ms, which is never sent */
 	/* @valid is false if the value must not be used. @partitionable is true if peers with the
 	 * same value form a group, such as the peers with the same region tag. The copies of a pin
 	 * are spread over the groups. */

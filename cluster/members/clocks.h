@@ -51,7 +51,8 @@ struct clocks {
 /* Forgets all clocks, and frees their memory. */
 void clocks_clear(struct clocks *clocks);
 
-/* Records a ping of @peer that expires at @expire_ns, unless it is recorded already. */
+/* Records a ping of @peer that expires at @expire_ns, unless it is recorded already. Here @boot_ms
+ * is the time of its arrival, since the machine may have been suspended after that. */
 void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expire_ns,
 		  int64_t boot_ms);
 

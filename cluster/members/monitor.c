@@ -194,6 +194,7 @@ static struct latest *copy_of(const struct metric *metric, int64_t now_ns)
 	if (metric->value_len > 0)
 		memcpy(latest->text + metric->name_len + 1, metric->value, metric->value_len);
 	latest->metric.received_ns = now_ns;
+	latest->metric.received_boot_ms = clock_boot_ms();
 	if (metric->expire_ns > last_ns) /* Shorten by whole seconds; see marks_end. */
 		latest->metric.expire_ns -=
 		    ((metric->expire_ns - last_ns) / NS_PER_S + 1) * NS_PER_S;

@@ -55,7 +55,7 @@ static bool on_ping(void *arg, const struct metric *metric)
 
 	if (!metric->stranger && !metric->noted && !peerid_equal(&metric->peer, &cluster->opt.self))
 		clocks_heard(&cluster->expiry->clocks, &metric->peer, metric->expire_ns,
-			     clock_boot_ms());
+			     metric->received_boot_ms);
 	return true;
 }
 

@@ -1,6 +1,8 @@
 /* Scenarios with wrong dates, and with machines that are switched off. */
 #include "cluster/members/seen.h"
 #include "daemon/daemon_internal.h"
+#include "store/running_time.h"
+#include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
@@ -57,6 +59,34 @@ static void a_member_with_another_wrong_date_confirms_nothing(void)
 	wait_for(AWAKE_TIME);
 	expect_record(alice, true);
 	expect_record(bob, true);
+}
+
+static int count_proven_days(struct daemon *daemon, void *arg)
+{
+	struct store_txn *txn;
+	int64_t proven_ms;
+
+	need(store_read(daemon->store, &txn) == 0);
+	proven_ms = running_time_proven_ms(txn);
+	store_read_end(txn);
+	return (int)(proven_ms / (DAY / MILLISECOND));
+}
+
+/* A ping from the future is valid for a day, and so seems to show this peer's date a day later. */
+static void a_ping_from_before_a_suspension_confirms_no_wrong_date(void)
+{
+	leave_only_records(2);
+	stop(bob);
+	set_clock_error(bob, -10 * DAY);
+	start(bob);
+	wait_for(200 * MILLISECOND);
+	sleep_for(DAY);
+	stop(bob);
+	set_clocks_right();
+	start(bob);
+	wait_for(3 * MINUTE);
+	if (peer_call(bob, count_proven_days, NULL) != 1)
+		wrong("bob takes the correction of his clock for time switched off");
 }
 
 static void a_laptop_that_is_mostly_switched_off_keeps_its_records_for_a_week(void)
@@ -131,6 +161,7 @@ static void a_power_failure_makes_no_peer_forget_a_member(void)
 const struct scenario time_scenarios[] = {
 	SCENARIO(a_start_with_a_wrong_date_does_not_shorten_a_record),
 	SCENARIO(a_member_with_another_wrong_date_confirms_nothing),
+	SCENARIO(a_ping_from_before_a_suspension_confirms_no_wrong_date),
 	SCENARIO(a_laptop_that_is_mostly_switched_off_keeps_its_records_for_a_week),
 	SCENARIO(power_failures_do_not_keep_a_record_for_ever),
 	SCENARIO(the_records_of_a_follower_end_too),
