@@ -12,6 +12,8 @@
 #define LOG_AREA "monitor"
 #include "util/log.h"
 
+#define PING_SLACK_MS                                                                              \
+	60000 /* After the clock is set back, the next ping has this time to arrive. */
 /* The rate limit for warnings about clock skew, as a burst and an interval. It is needed because a
  * peer can send any expiry time. */
 #define SKEW_LINES 10
@@ -65,9 +67,20 @@ void monitor_free(struct monitor *monitor)
 	free(monitor);
 }
 
+/* A ping ends with its lifetime even if this peer's clock has been set back since its arrival. */
+static bool is_outlived_ping(const struct metric *metric)
+{
+	const int64_t lifetime_ms = metric->expire_ns / NS_PER_MS - metric->received_ns / NS_PER_MS;
+	const int64_t age_ms = clock_boot_ms() - metric->received_boot_ms;
+
+	return age_ms > (lifetime_ms > 0 ? lifetime_ms : 0) + PING_SLACK_MS &&
+	       strcmp(metric->name, MONITOR_PING) == 0;
+}
+
+/* @metric is a stored one. */
 static bool is_over(const struct metric *metric, int64_t now_ns)
 {
-	return now_ns > metric->expire_ns;
+	return now_ns > metric->expire_ns || is_outlived_ping(metric);
 }
 
 static bool is_valid(const struct metric *metric, int64_t now_ns)
@@ -225,7 +238,7 @@ static int monitor_put_metric(struct monitor *monitor, const struct metric *metr
 	monitor->values += metric->value_len;
 	if (old) {
 		monitor->values -= old->metric.value_len;
-		entry->alerted = old->alerted && !is_valid(metric, now_ns);
+		entry->alerted = old->alerted && !is_valid(&entry->metric, now_ns);
 	} else {
 		memmove(&monitor->v[i + 1], &monitor->v[i],
 			(monitor->n++ - i) * sizeof(*monitor->v));

@@ -377,6 +377,22 @@ static void a_version_beside_the_lost_one_does_not_prevent_that(void)
 	expect_readable(theirs);
 }
 
+static void a_clock_that_is_set_back_does_not_keep_a_dead_machine_up(void)
+{
+	share_a_folder(2);
+	set_clock_error(alice, 30 * DAY);
+	set_clock_error(bob, 30 * DAY);
+	wait_for(MINUTE);
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_machine(bob);
+	set_clocks_right();
+	wait_for(5 * MINUTE);
+	let_a_week_pass();
+	await_name(alice, "", "trip~");
+}
+
 const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(the_successor_of_a_dead_machine_gets_the_last_complete_version),
 	SCENARIO(versions_with_a_lost_file_are_merged),
@@ -395,5 +411,6 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
 	SCENARIO(the_earlier_content_of_a_moved_file_comes_back_beside_its_hole),
 	SCENARIO(a_version_beside_the_lost_one_does_not_prevent_that),
+	SCENARIO(a_clock_that_is_set_back_does_not_keep_a_dead_machine_up),
 	{ NULL },
 };
