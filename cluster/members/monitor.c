@@ -12,8 +12,8 @@
 #define LOG_AREA "monitor"
 #include "util/log.h"
 
-#define PING_SLACK_MS                                                                              \
-	60000 /* After the clock is set back, the next ping has this time to arrive. */
+/* After the clock is set back, the next ping has this time to arrive. */
+#define PING_SLACK_MS 60000
 /* The rate limit for warnings about clock skew, as a burst and an interval. It is needed because a
  * peer can send any expiry time. */
 #define SKEW_LINES 10
