@@ -367,7 +367,7 @@ static bool move_leads_to(const char *from, const char *to, int write, const cha
 /* The earlier content of a hole follows that hole through a move. */
 static bool is_beside_moved_hole(int write, const struct place *place)
 {
-	if (!place->is_copy || !places_has_hole(place))
+	if (!place->is_copy || !is_exempt(place))
 		return false;
 	each_item (const struct naming, from, &all_namings)
 		each_item (const struct naming, to, &all_namings)
