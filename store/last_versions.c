@@ -176,6 +176,7 @@ struct search {
 
 	/* The best version so far. Its CID is undefined if there is none. */
 	struct substitute best;
+	struct version_vector best_vector;
 	bool best_is_readable;
 	bool has_any_copy; /* Some version is readable, even if it does not qualify. */
 };
@@ -244,13 +245,19 @@ static const struct history_entry *find_removal(const struct history *history)
 	return latest;
 }
 
-/* A readable version comes first. The further order is that of history_is_stored_later. */
-static bool is_better(const struct search *search, const struct substitute *version, bool has_copy)
+/* A readable version comes first, and then one that supersedes the other: an import makes a version
+ * the latest without changing its time. The further order is that of history_is_stored_later. */
+static bool is_better(const struct search *search, const struct substitute *version,
+		      const struct version_vector *vector, bool has_copy)
 {
 	const struct substitute *best = &search->best;
 
 	if (!cid_defined(&best->cid) || has_copy != search->best_is_readable)
-		return has_copy || (!cid_defined(&best->cid) && search->wanted_edit > 0);
+		return has_copy || !cid_defined(&best->cid);
+	if (version_vector_supersedes(vector, &search->best_vector))
+		return true;
+	if (version_vector_supersedes(&search->best_vector, vector))
+		return false;
 	if (version->stored != best->stored)
 		return version->stored > best->stored;
 	return bytes_compare(version->cid.bytes, version->cid.len, best->cid.bytes, best->cid.len) <
@@ -264,7 +271,7 @@ static int search_history(struct search *search, const char *folder, const struc
 	struct version_vector vector = { 0 };
 	int r = 0;
 
-	/* The later pins are at the end, so this order decodes few vectors. */
+	/* The later pins are at the end, so this order replaces the best one rarely. */
 	for (size_t i = history->n; r == 0 && i-- > 0;) {
 		const struct history_entry *entry = &history->entries[i];
 		struct substitute version = { .stored = entry->stored };
@@ -277,16 +284,16 @@ static int search_history(struct search *search, const char *folder, const struc
 		history_cid(history, entry, &version.cid);
 		has_copy = is_readable(search->txn, entry, &version.cid);
 		search->has_any_copy |= has_copy;
-		if (!is_better(search, &version, has_copy))
+		if (!has_copy && search->wanted_edit == 0)
 			continue;
 		r = last_versions_read_vector(search->txn, folder, history, entry, &vector);
-		if (r == 0)
+		if (r == 0 && is_better(search, &version, &vector, has_copy))
 			r = qualifies(search, entry, &vector, has_same_name, has_copy);
 		if (r != 1)
 			continue;
 		search->best = version;
 		search->best_is_readable = has_copy;
-		r = 0;
+		r = version_vector_copy(&search->best_vector, &vector);
 	}
 	version_vector_deinit(&vector);
 	return r;
@@ -342,6 +349,7 @@ int last_versions_find_fallback(const struct store_txn *txn, const struct cid *p
 out:
 	resolved_deinit(&resolved);
 	buf_deinit(&names);
+	version_vector_deinit(&search.best_vector);
 	version_vector_deinit(&search.present_vector);
 	pin_deinit(&search.present);
 	return r;

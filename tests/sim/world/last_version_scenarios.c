@@ -379,6 +379,21 @@ static void a_holder_shows_its_last_version_after_any_failure_to_fetch(void)
 	expect_within(SECOND, bob, "trip/plan.txt", plan);
 }
 
+static void a_holder_falls_back_to_an_imported_version_and_not_to_the_displaced_one(void)
+{
+	const int plan = share_a_folder(2);
+
+	export_pins(alice);
+	save(alice, "trip/plan.txt");
+	settle();
+	import_pins(alice);
+	settle();
+	stop_kubo(bob);
+	save(alice, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	expect_within(SECOND, bob, "trip/plan.txt", plan);
+}
+
 static void let_the_plan_rot(void)
 {
 	const struct cid plan = block_of(alice, "trip/plan.txt");
@@ -513,6 +528,7 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(a_former_holder_keeps_and_reports_the_version_before_a_hole),
 	SCENARIO(changes_of_a_version_that_is_shown_under_a_new_name_are_merged),
 	SCENARIO(a_holder_shows_its_last_version_after_any_failure_to_fetch),
+	SCENARIO(a_holder_falls_back_to_an_imported_version_and_not_to_the_displaced_one),
 	SCENARIO(a_former_holder_does_not_fall_back_because_of_a_lost_file),
 	{ NULL },
 };
