@@ -61,7 +61,7 @@ has_block() {
 	[ "$(ipfs --offline cat "$thesis/text")" = chapter ]
 }
 
-@test "a damaged copy that cannot get its lost pin back prevents a collection until it is healed" {
+@test "a damaged copy whose pin is lost survives a collection, and is healed later" {
 	local folder=$BATS_TEST_TMPDIR/folder root good bad garbage
 	mkdir "$folder"
 	echo good >"$folder/good"
@@ -75,8 +75,9 @@ has_block() {
 	ipfs block rm "$bad"
 	start_both
 	wait_for 30 grep "^Kubo has lost pins" "$mount/health/problems"
+	garbage=$(ipfs add -Q --pin=false <<<"early garbage")
 	echo 1 >"$mount/ipfs/gc"
-	wait_for 30 grep "collection has failed.*lost its pin of $root" "$mount/health/problems"
+	wait_for 60 fails has_block "$garbage"
 	has_block "$good"
 
 	stage "the block returns"
