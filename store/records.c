@@ -337,11 +337,6 @@ int records_open(struct store_txn *txn, uint64_t serial)
 	return open_if_present(txn, serial, false);
 }
 
-int records_open_unshared(struct store_txn *txn, uint64_t serial)
-{
-	return open_if_present(txn, serial, true);
-}
-
 /* Returns why @record closes if its pin gets the value @after, which is NULL for a removal. */
 static enum record_state state_after(const struct version_record *record, const struct pin *after)
 {
@@ -379,6 +374,42 @@ static int close_record(struct store_txn *txn, struct version_record *record,
 	if (r == 0)
 		r = record_times_note(txn, record);
 	return r < 0 ? r : tally_put(txn, &cid, &tally);
+}
+
+/* Returns whether the last record of the name of the pin @serial is that of the same version, and
+ * has closed only for other options or holders. If so, reads it into @ret. */
+static bool find_handed_over(const struct store_txn *txn, uint64_t serial,
+			     struct version_record *ret)
+{
+	struct version_record record = { .state = RECORD_OPEN };
+	char folder[NAME_FOLDER_MAX + 1];
+	struct pin_row row;
+	struct pin pin;
+	bool is_found;
+
+	if (pinset_row(txn, serial, &row) < 0 || !version_info_may_be_in(row.value, row.value_len))
+		return false;
+	*ret = record;
+	pin_init(&pin);
+	if (pinset_decode(&row, &pin, NULL) == 0 && pin.name.n > 0) {
+		name_folder(pin.name.p, pin.name.n, folder);
+		while (records_next(txn, folder, &record.key, &record) == 0)
+			*ret = record;
+	}
+	is_found = ret->state == RECORD_EDITED && state_after(ret, &pin) == RECORD_EDITED &&
+		   bytes_compare(ret->cid, ret->cid_len, row.cid, row.cid_len) == 0;
+	pin_deinit(&pin);
+	return is_found;
+}
+
+int records_open_unshared(struct store_txn *txn, uint64_t serial)
+{
+	struct version_record record;
+
+	/* A second record would follow the first one, which would then end after an hour. */
+	if (find_handed_over(txn, serial, &record))
+		return close_record(txn, &record, RECORD_RESET);
+	return open_if_present(txn, serial, true);
 }
 
 /* Reads the open record of a CID. Returns 0, or -ENOENT if there is none. */

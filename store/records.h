@@ -152,7 +152,8 @@ int records_close(struct store_txn *txn, const uint8_t *cid, size_t n, const str
  */
 int records_note_status(struct store_txn *txn, uint64_t serial, enum status status);
 
-/* Works like records_open, but also for a copy that this peer has only to pass it on. */
+/* Prepares a reset: works like records_open, but also for a copy that this peer has only to pass it
+ * on. If the peer was its holder before, the record of that time lasts until the reset instead. */
 int records_open_unshared(struct store_txn *txn, uint64_t serial);
 
 /* Closes all open records as RECORD_RESET. Returns 0 or -errno. */

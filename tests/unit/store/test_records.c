@@ -424,6 +424,25 @@ RECORDS_TEST(records_survive_store_clean_and_the_open_ones_close_as_reset)
 	assert_records(f, "1 edited, 2 reset, 2 open, 3 reset");
 }
 
+RECORDS_TEST(the_record_of_a_copy_that_is_being_handed_over_lasts_until_a_reset)
+{
+	const struct status_row handing_over = { .status = STATUS_REMOTE,
+						 .handover = 1,
+						 .was_pinned = true };
+	const struct cid cid = fix_cid(1);
+	struct store_txn *t;
+	struct pin_row row;
+
+	fix_hold(f, PIN(1, "photos"));
+	t = store_fix_write(f);
+	assert_int_equal(0, pinset_find(t, &cid, &row));
+	assert_int_equal(0, status_put(t, row.serial, &handing_over));
+	assert_int_equal(0, store_commit(t));
+	assert_records(f, "1 edited");
+	assert_int_equal(0, store_clean(f->store));
+	assert_records(f, "1 reset");
+}
+
 static void import(struct store_fix *f, const struct fix_pin *pins, size_t n)
 {
 	struct bulk_counts counts;
