@@ -205,8 +205,9 @@ static int prepare(struct content_merge *merge)
 	int r;
 
 	/* The result has the content of all heads. Fetch nothing if one head is already too large
-	 * for the disk. */
-	for (size_t i = 0; i < merge->input->n_heads; i++) {
+	 * for the disk. A salvage adds only content that this peer has, and need not wait until the
+	 * pin of its head is tried again. */
+	for (size_t i = 0; !merge->input->salvage && i < merge->input->n_heads; i++) {
 		r = cluster->check_room_of(cluster->arg, &merge->input->heads[i].cid, e);
 		if (r < 0)
 			return r;

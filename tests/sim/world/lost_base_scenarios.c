@@ -1,4 +1,5 @@
 /* Scenarios in which changes outlive the version on which they were made. */
+#include "tests/sim/world/earlier.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -281,6 +282,21 @@ static void the_rename_of_a_lost_root_waits_for_its_salvage(void)
 	expect_file("summer/plan.txt", plan);
 }
 
+static void a_holder_that_is_too_late_for_that_salvage_reports_its_version(void)
+{
+	const int plan = share_a_folder(2);
+
+	rename_an_awaited_root();
+	remove_peer(carol, bob);
+	set_disk_full(alice, true);
+	wait_for(10 * MINUTE);
+	set_disk_full(alice, false);
+	wait_for(10 * MINUTE);
+	let_a_week_pass();
+	if (!earlier_is_reported(plan))
+		wrong("no report names a version with the plan");
+}
+
 static void the_only_survivor_stores_its_changes_of_a_lost_root(void)
 {
 	int hotel;
@@ -340,6 +356,7 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(a_shared_folder_whose_root_is_lost_can_be_renamed),
 	SCENARIO(a_renamed_folder_gets_the_files_of_a_lost_root_that_returns),
 	SCENARIO(the_rename_of_a_lost_root_waits_for_its_salvage),
+	SCENARIO(a_holder_that_is_too_late_for_that_salvage_reports_its_version),
 	SCENARIO(the_only_survivor_stores_its_changes_of_a_lost_root),
 	SCENARIO(a_reset_keeps_the_change_of_a_laptop_that_has_been_offline_for_months),
 	{ NULL },
