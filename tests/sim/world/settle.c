@@ -662,8 +662,10 @@ static int check_no_problem(struct machine *machine)
 {
 	const char *problem = problem_of(machine);
 
-	if (problem)
+	if (problem) {
 		verify_if_asked(machine);
+		repin_if_asked();
+	}
 	if (problem && has_lasting_gap(machine))
 		files_dismiss(machine, "history_missing");
 	if (problem)
