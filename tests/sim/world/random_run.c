@@ -125,18 +125,30 @@ static void note_pinned_block(void *blocks, const struct cid *block, const struc
 	item_add(blocks, block);
 }
 
+/* Replaces @ret by a struct cid for each block of each pin, even if that is not synced yet. */
+static void list_pinned_blocks(const struct machine *machine, struct buf *ret)
+{
+	buf_reset(ret);
+	list_each_entry (const struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		blocks_visit_tree(&pin->cid, note_pinned_block, ret);
+}
+
 /* A user's collection destroys what has lost its pin, if pinfs has had no time to notice that. */
 static void destroy_unrescued(struct machine *machine)
 {
 	const struct lost_pins *lost = &lost_pins[machine->index];
+	static struct buf pinned;
 
 	if (time_running() > lost->time + RESCUE_TIME)
 		return;
-	node_mark_pinned(node_of(machine));
+	list_pinned_blocks(machine, &pinned);
 	each_item (const struct cid, block, &lost->blocks) {
 		const struct block_copy *copy = node_copy(node_of(machine), block);
+		bool is_pinned = false;
 
-		if (copy->state != BLOCK_INTACT || copy->is_pinned)
+		each_item (const struct cid, other, &pinned)
+			is_pinned |= node_copy(node_of(machine), other) == copy;
+		if (copy->state != BLOCK_INTACT || is_pinned)
 			continue;
 		events.had_damage = true;
 		spoil_block(machine, block, copies_block_text(block).s, BLOCK_MISSING);
@@ -162,9 +174,7 @@ static void lose_pins_of_kubo(struct machine *machine)
 
 	if (machine->is_disk_full)
 		return;
-	buf_reset(&lost->blocks);
-	list_each_entry (const struct node_pin, pin, &node_of(machine)->repository.pins, item)
-		blocks_visit_tree(&pin->cid, note_pinned_block, &lost->blocks);
+	list_pinned_blocks(machine, &lost->blocks);
 	lost->time = time_running();
 	events.had_lost_pins = true;
 	lose_pins(machine, choose(2));
