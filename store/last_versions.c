@@ -312,6 +312,17 @@ static bool had_copy(const struct store_txn *txn, const struct cid *cid)
 		has_lost_only_its_pin(txn, cid));
 }
 
+/* A peer that is no holder reads versions without getting a copy. So its user may have seen any
+ * version between its copy and the present one. */
+static bool is_outdated(const struct search *search)
+{
+	struct status_row status;
+
+	return status_find(search->txn, &search->present.cid, &status) == 0 &&
+	       status.status == STATUS_REMOTE &&
+	       !cid_equal(&search->best.cid, &search->present.pin_update);
+}
+
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
 				const struct history_viewer *viewer, struct substitute *ret)
 {
@@ -342,7 +353,7 @@ int last_versions_find_fallback(const struct store_txn *txn, const struct cid *p
 			goto out;
 	}
 	if (!search.has_any_copy || !cid_defined(&search.best.cid) ||
-	    cid_equal(&search.best.cid, present))
+	    cid_equal(&search.best.cid, present) || is_outdated(&search))
 		r = -ENOENT;
 	else
 		*ret = search.best;

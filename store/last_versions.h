@@ -48,6 +48,7 @@ struct substitute {
  * Returns 0, -errno, or -ENOENT in these cases:
  * - The present version is or was whole or usable here. After damage, older files must not take
  *   the place of those that programs have seen, since a backup would copy them.
+ * - This peer is no holder, and the substitute would not be the base of the present version.
  * - This peer has no copy of the folder, or no other version qualifies.
  */
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,

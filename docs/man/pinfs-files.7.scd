@@ -94,7 +94,8 @@ the present one is down, and for 5 minutes after a fetch has failed or taken
 10 s. If the present version is a merge, the peer keeps all sides that it has,
 and shows the one with its own changes. Once the present version has been
 complete here, or lacks only content for which this peer no longer waits, it is
-always shown.
+always shown. A former holder falls back only to the version directly before the
+present one, because it may have shown all versions in between.
 
 In a folder with stamps, a peer never falls back to a version that lacks a
 change which it has saved. It shows an incomplete version instead, whose missing

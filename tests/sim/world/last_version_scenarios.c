@@ -478,11 +478,10 @@ static void a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns(vo
 	expect_report(bob, "earlier version", false);
 }
 
-static void a_former_holder_does_not_fall_back_because_of_a_lost_file(void)
+/* Lets alice and bob hold the folder, and then only one of them, who is returned. */
+static struct machine *leave_one_holder(void)
 {
-	struct machine *holder, *former;
 	struct cid block;
-	int plan;
 
 	share_a_folder(2);
 	set_copies(alice, "trip", "2");
@@ -491,8 +490,15 @@ static void a_former_holder_does_not_fall_back_because_of_a_lost_file(void)
 	set_copies(alice, "trip", "1");
 	settle();
 	block = block_of(alice, "trip");
-	holder = should_hold(alice, &block) ? alice : bob;
-	former = holder == alice ? bob : alice;
+	return should_hold(alice, &block) ? alice : bob;
+}
+
+static void a_former_holder_does_not_fall_back_because_of_a_lost_file(void)
+{
+	struct machine *holder = leave_one_holder(), *former = holder == alice ? bob : alice;
+	struct cid block;
+	int plan;
+
 	plan = save(holder, "trip/plan.txt");
 	settle();
 	block = block_of(holder, "trip/photo");
@@ -505,7 +511,22 @@ static void a_former_holder_does_not_fall_back_because_of_a_lost_file(void)
 	expect_within(SECOND, former, "trip/plan.txt", plan);
 }
 
+static void a_former_holder_does_not_fall_back_behind_versions_that_it_has_read(void)
+{
+	struct machine *holder = leave_one_holder(), *former = holder == alice ? bob : alice;
+
+	save(holder, "trip/plan.txt");
+	settle();
+	save(holder, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	unplug(former);
+	allow_failed_steps();
+	look(former, "trip/plan.txt");
+	settle();
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(a_former_holder_does_not_fall_back_behind_versions_that_it_has_read),
 	SCENARIO(a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns),
 	SCENARIO(an_offline_laptop_without_copies_does_not_go_back_to_its_own_version),
 	SCENARIO(a_folder_keeps_its_old_name_until_the_new_one_is_stored),
