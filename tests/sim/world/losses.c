@@ -24,6 +24,8 @@ struct reach {
 
 static struct buf versions, self_held; /* struct cid */
 static struct reach *before;           /* for each write, at losses_begin */
+static struct reach *before_on_holders;
+static bool sees_only_holders; /* It is true only during survey_holders. */
 static bool has_destroyed;
 static int64_t last_destruction;
 
@@ -71,7 +73,8 @@ static enum safety safety_of_block(const struct cid *block)
 	each_machine (machine) {
 		const struct block_copy *copy = node_copy(node_of(machine), block);
 
-		if (!is_member(machine) || copy->state != BLOCK_INTACT)
+		if (!is_member(machine) || copy->state != BLOCK_INTACT ||
+		    (sees_only_holders && peer_is_on_demand(machine)))
 			continue;
 		if (copy->is_pinned && node_is_durable(node_of(machine), copy->stored))
 			return PROTECTED;
@@ -197,10 +200,35 @@ static struct reach *survey(void)
 	return reaches;
 }
 
+/* Works like survey, but leaves out the machines without copies. */
+static struct reach *survey_holders(void)
+{
+	struct reach *reaches;
+
+	sees_only_holders = true;
+	reaches = survey();
+	sees_only_holders = false;
+	return reaches;
+}
+
+/* A machine without copies lets go of a write that a holder has checked. It cannot know of damage
+ * after that check, so its own pin is no protection against it. */
+static void endanger_handed_over(void)
+{
+	struct reach *after = survey_holders();
+
+	for (int write = 1; write <= judge_count_writes(); write++)
+		if (before_on_holders[write].safety == PROTECTED &&
+		    after[write].safety != PROTECTED)
+			judge_note_endangered(write, NULL);
+	free(after);
+}
+
 void losses_begin(void)
 {
 	note_destruction();
 	before = survey();
+	before_on_holders = survey_holders();
 }
 
 void losses_end(const struct machine *dead_disk)
@@ -212,6 +240,9 @@ void losses_end(const struct machine *dead_disk)
 		    (judge_author_of(write) == dead_disk ||
 		     (before[write].was_held && after[write].safety < before[write].safety)))
 			judge_note_endangered(write, dead_disk);
+	if (!dead_disk)
+		endanger_handed_over();
+	free(before_on_holders);
 	free(before);
 	free(after);
 }
