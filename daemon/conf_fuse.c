@@ -24,6 +24,7 @@ static const struct conf_key keys[] = {
 	FIELD("keep_records", CONF_BOOL, 0, fs_config, keep_records, .def = "true"),
 	FIELD("merge", CONF_BOOL, 0, fs_config, merge),
 	FIELD("on_demand", CONF_BOOL, 0, fs_config, on_demand),
+	FIELD("relay", CONF_BOOL, 0, fs_config, relay),
 	FIELD("commit_deadline", CONF_DURATION, 0, fs_config, commit_deadline_ms,
 	      .range = &deadline, .def = "\"30s\""),
 	FIELD("mount_options", CONF_STRINGS, CONF_ONE_OR_MANY, fs_config, mount_options),

@@ -411,6 +411,7 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 		.backups_rotate = (unsigned)config->fs.backups_rotate,
 		.audit_days = (unsigned)config->fs.audit_days,
 		.on_demand = config->fs.on_demand,
+		.relay = config->fs.relay,
 		.config_folder = config->folder,
 		.data_folder = daemon->data_folder,
 		.self = config->identity.id,

@@ -254,7 +254,7 @@ static int make_section(const struct init_service *service, const struct conf_se
 	if (schema == &conf_pebble)
 		in = json_loads(conf_pebble_default, 0, NULL);
 	if (schema == &conf_fuse) { /* an input, so that the variable overrides it */
-		in = json_pack("{sb}", "merge", true);
+		in = json_pack("{sbsb}", "merge", true, "relay", true);
 		r = in ? 0 : err_sys(e, -ENOMEM, "%s", schema->path);
 	}
 	if (service->random_ports && listen_key(schema)) {

@@ -33,6 +33,7 @@ struct fs_config {
 	/* True if this peer keeps no copies of the pinned content, and fetches content only when a
 	 * program reads it. */
 	bool on_demand;
+	bool relay; /* connect members that cannot reach each other through a common member */
 	/* How long a system call that changes pins waits for the cluster to commit the change. If
 	 * this timeout expires, the system call fails with ETIMEDOUT. */
 	int64_t commit_deadline_ms;

@@ -60,6 +60,9 @@ struct cluster_options {
 	/* This peer holds no copies of pinned content, and fetches content when it is read. This is
 	 * the setting fuse.on_demand of service.json; see members/no_copies.h. */
 	bool on_demand;
+	/* This peer takes part in relays between members, and in tunnels between their Kubo nodes.
+	 * This is the setting fuse.relay of service.json. */
+	bool relay;
 	/* The configuration folder. The peer records the ID of its store there, in the file
 	 * store-id, to notice when it is started with another store. */
 	const char *config_folder;
