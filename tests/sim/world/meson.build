@@ -13,7 +13,7 @@ endforeach
 world = executable('world',
   'system/chance.c', 'system/ciphers.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/names.c', 'system/network.c', 'system/replace.c',
   'system/scheduler.c', 'system/threads.c',
-  'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
+  'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c', 'kubo/wires.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
   'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'peer.c', 'places.c', 'random_run.c',
   'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'salvages.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',

@@ -48,7 +48,7 @@ struct peer {
 };
 
 static struct peer peers[MACHINES_MAX];
-static bool uses_raft;
+static bool uses_raft, uses_relays;
 static json_t *further_settings;
 
 void peers_use_raft(void)
@@ -59,6 +59,16 @@ void peers_use_raft(void)
 bool peers_have_raft(void)
 {
 	return uses_raft;
+}
+
+void peers_use_relays(void)
+{
+	uses_relays = true;
+}
+
+bool peers_have_relays(void)
+{
+	return uses_relays;
 }
 
 void peers_configure(json_t *settings)
@@ -163,10 +173,11 @@ static void edit_configuration(const struct peer *peer, const char *file)
 {
 	json_t *service = json_load_file(file, 0, NULL);
 	json_t *changes =
-	    json_pack("{s{sssssss[o]}s{sb}s{s{sI}}}", "cluster", "peername", peer->machine->name,
+	    json_pack("{s{sssssss[o]}s{sbsb}s{s{sI}}}", "cluster", "peername", peer->machine->name,
 		      "secret", SECRET, "mdns_interval", "0s", "listen_multiaddress",
 		      json_sprintf("/ip4/10.0.0.%u/tcp/%d", peer->machine->index + 1, PORT), "fuse",
-		      "on_demand", peer->is_on_demand, "datastore", "lmdb", "map_size", MAP_BYTES);
+		      "on_demand", peer->is_on_demand, "relay", uses_relays, "datastore", "lmdb",
+		      "map_size", MAP_BYTES);
 
 	need(json_object_update_recursive(service, changes) == 0);
 	need(json_object_set_new(

@@ -16,6 +16,11 @@ struct daemon;
 void peers_use_raft(void);
 bool peers_have_raft(void);
 
+/* Turns fuse.relay on for the peers that are created from now on. Without this call it is off, so
+ * that a cut link separates two machines. */
+void peers_use_relays(void);
+bool peers_have_relays(void);
+
 /* Merges @settings into the service.json of the peers that are created from now on. */
 void peers_configure(json_t *settings);
 bool peers_keep_records(void);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/world/kubo/wires.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/network.h"
 #include "tests/sim/world/system/replace.h"
@@ -13,9 +14,11 @@
 #include "types/unixfs.h"
 
 #define RETRY_TIME (250 * MILLISECOND) /* A stalled fetch is retried after this time. */
+#define DIAL_POLL_TIME (50 * MILLISECOND)
 #define FINISHED_LISTED 10
 #define NO_SPACE "write blocks/.temp: no space left on device"
 #define NOT_LOCAL "block was not found locally (offline)"
+#define DIAL_FAILED "failed to dial: all dials failed"
 #define UNREADABLE "protobuf: (PBNode) invalid wireType"
 #define LOCK_TIME (100 * MILLISECOND) /* how often a call that waits for the lock tries it */
 
@@ -105,10 +108,11 @@ static int64_t show_id(struct command *command)
 {
 	const struct peerid_text id = peerid_text(&command->node->id);
 
-	return reply(command,
-		     json_pack("{sssss[o]}", "ID", id.s, "AgentVersion", "kubo/0.42.0", "Addresses",
-			       json_sprintf("/ip4/10.0.0.%u/tcp/4001/p2p/%s",
-					    command->node->machine->index + 1, id.s)));
+	return reply(command, json_pack("{sssss[oo]}", "ID", id.s, "AgentVersion", "kubo/0.42.0",
+					"Addresses",
+					json_sprintf("/ip4/10.0.0.%u/tcp/4001/p2p/%s",
+						     command->node->machine->index + 1, id.s),
+					json_sprintf("/ip4/127.0.0.1/tcp/4001/p2p/%s", id.s)));
 }
 
 /* Answers `config` and diag/sys with the defaults. */
@@ -179,17 +183,68 @@ static struct node *node_argument(const struct command *command)
 	return other;
 }
 
+/* Dials the loopback addresses among the arguments. */
+static void dial_tunnels(const struct command *command, const struct node *other)
+{
+	static const char prefix[] = "127.0.0.1%2Ftcp%2F";
+
+	for (const char *at = command->query; (at = strstr(at, prefix));) {
+		at += strlen(prefix);
+		wires_dial(command->node, other, (unsigned)strtoul(at, NULL, 10));
+	}
+}
+
+/* Dials an ID that no node has. The error shows whether the address leads to a Kubo. */
+static int64_t connect_stranger(struct command *command)
+{
+	const char *address = strstr(command->query, "%2F10.0.0.");
+	const struct node *found =
+	    address ? node_of(&machines[strtoul(address + strlen("%2F10.0.0."), NULL, 10) - 1])
+		    : NULL;
+	char message[128 + 2 * PEERID_TEXT_MAX];
+
+	if (command->dialled)
+		return refuse(command, DIAL_FAILED);
+	command->dialled = time_running();
+	dial_tunnels(command, NULL);
+	if (!found || !node_can_connect(command->node, found))
+		return NODE_DIAL_TIME;
+	snprintf(message, sizeof(message),
+		 DIAL_FAILED ": peer id mismatch: expected %s, but remote key matches %s",
+		 strrchr(command->arguments[0], '%') + strlen("%2F"), peerid_text(&found->id).s);
+	return refuse(command, message);
+}
+
+/* A direct dial is faster than one through a tunnel. One that a router drops ends by a timeout. */
 static int64_t connect_node(struct command *command)
 {
-	if (!node_connect(command->node, node_argument(command)))
-		return refuse(command, "failed to dial: all dials failed");
-	return reply(command, json_pack("{s[]}", "Strings"));
+	struct node *node = command->node;
+	const struct node *other = node_named_in(command->arguments[0]);
+
+	if (!other)
+		return connect_stranger(command);
+	if (node_is_connected(node, other) || (!command->dialled && node_connect(node, other)))
+		return reply(command, json_pack("{s[]}", "Strings"));
+	if (!command->dialled) {
+		command->dialled = time_running();
+		dial_tunnels(command, other);
+	}
+	if (wires_is_dialling(node, other))
+		return DIAL_POLL_TIME;
+	if (!node_may_dial(node, other) && time_running() < command->dialled + NODE_DIAL_TIME)
+		return command->dialled + NODE_DIAL_TIME - time_running();
+	return refuse(command, DIAL_FAILED);
 }
 
 static int64_t disconnect_node(struct command *command)
 {
 	node_disconnect(command->node, node_argument(command));
 	return reply(command, json_pack("{s[]}", "Strings"));
+}
+
+static int64_t list_listeners(struct command *command)
+{
+	return reply(command, json_pack("{s[s]}", "Strings", "/ip4/127.0.0.1/tcp/4001"));
 }
 
 static int64_t list_nodes(struct command *command)
@@ -203,11 +258,12 @@ static int64_t list_nodes(struct command *command)
 	return reply(command, json_pack("{so}", "Peers", peers));
 }
 
-/* Answers `ping` and bitswap/ledger. A connection here never stalls, so it counts as used. */
+/* Answers `ping` and bitswap/ledger. Bitswap here misses no connection, so each counts as used. */
 static int64_t show_connection(struct command *command)
 {
 	const bool is_connected = node_is_connected(command->node, node_argument(command));
 
+	wires_ping(command->node, node_argument(command));
 	return reply(command, json_pack("{sbsi}", "Success", is_connected, "Recv", is_connected));
 }
 
@@ -431,6 +487,7 @@ static const struct {
 	{ "repo/stat", show_repository },
 	{ "repo/verify", verify_repository },
 	{ "stats/bw", show_bandwidth },
+	{ "swarm/addrs/listen", list_listeners },
 	{ "swarm/connect", connect_node },
 	{ "swarm/disconnect", disconnect_node },
 	{ "swarm/peers", list_nodes },

@@ -17,6 +17,7 @@ struct command {
 	struct buf upload; /* the body of the request */
 
 	struct buf output; /* the bytes of the response that have not been sent yet */
+	int64_t dialled;   /* the time at which swarm/connect has begun, or 0 */
 	bool is_done;
 	bool has_failed; /* @output is then an error message in JSON. */
 

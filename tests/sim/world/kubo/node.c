@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/sim/world/kubo/commands.h"
+#include "tests/sim/world/kubo/wires.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/network.h"
@@ -84,12 +85,16 @@ void node_start(struct node *node)
 {
 	static unsigned n_starts;
 
-	if (node->run == 0)
-		node->run = ++n_starts;
+	if (node->run != 0)
+		return;
+	node->run = ++n_starts;
+	wires_start(node);
 }
 
 void node_stop(struct node *node)
 {
+	if (node->run != 0)
+		wires_stop(node);
 	node->run = node->collection = 0;
 	list_each_entry (struct block, block, &blocks, item)
 		copy_in(node, block)->is_cached = false;
@@ -119,24 +124,41 @@ static uint64_t token(const struct node *node, const struct node *other)
 	       network_interruptions(node->machine, other->machine);
 }
 
+bool node_may_dial(const struct node *node, const struct node *other)
+{
+	return !other->is_port_closed && network_may_dial(node->machine, other->machine);
+}
+
+bool node_can_connect(const struct node *node, const struct node *other)
+{
+	return reaches(node, other) && node_may_dial(node, other);
+}
+
 bool node_connect(struct node *node, const struct node *other)
 {
-	if (reaches(node, other))
-		node->connections[other->machine->index] = token(node, other);
-	return reaches(node, other);
+	if (!node_can_connect(node, other))
+		return false;
+	node->connections[other->machine->index] = token(node, other);
+	return true;
 }
 
 void node_disconnect(struct node *node, struct node *other)
 {
 	node->connections[other->machine->index] = 0;
 	other->connections[node->machine->index] = 0;
+	wires_close(node, other);
 }
 
-bool node_is_connected(const struct node *node, const struct node *other)
+static bool is_direct(const struct node *node, const struct node *other)
 {
 	return reaches(node, other) &&
 	       (node->connections[other->machine->index] == token(node, other) ||
 		other->connections[node->machine->index] == token(other, node));
+}
+
+bool node_is_connected(const struct node *node, const struct node *other)
+{
+	return is_direct(node, other) || wires_connect(node, other);
 }
 
 /* ---- blocks ---- */
@@ -315,7 +337,7 @@ static void fetch_if_missing(void *arg, const struct cid *cid, const struct buf 
 		const struct buf *bytes = node_block(other, cid);
 
 		if (node_copy(other, cid)->state == BLOCK_INTACT &&
-		    node_is_connected(fetch->node, other))
+		    (is_direct(fetch->node, other) || wires_fetch(fetch->node, other, cid)))
 			fetch->result = node_store(fetch->node, cid, bytes->data, bytes->len)
 					    ? FETCH_PROGRESS
 					    : FETCH_NO_SPACE;

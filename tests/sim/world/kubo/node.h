@@ -42,9 +42,10 @@ struct node {
 	struct cid obstacle; /* a block that has made the last collection fail */
 
 	unsigned run; /* counts the starts; 0 while the node is stopped */
-	/* Its port is blocked, so it exchanges no blocks, although pinfs reaches the others. */
+	/* It exchanges no blocks, not even through a tunnel, although pinfs reaches the others. */
 	bool is_blocked;
-	/* The connections that this node has opened. Each has a token that ends with it. */
+	bool is_port_closed; /* Other machines cannot dial it. */
+	/* The direct connections that this node has opened. Each has a token that ends with it. */
 	uint64_t connections[MACHINES_MAX];
 
 	struct list commands; /* struct command (commands.h): the running ones, and the last few */
@@ -101,8 +102,16 @@ void node_end_commands(struct node *node);
 
 /* ---- connections ---- */
 
-/* Returns false if @other cannot be reached. */
+/* Returns whether routers and closed ports let @node dial @other. */
+bool node_may_dial(const struct node *node, const struct node *other);
+
+/* Returns whether that dial would succeed now. */
+bool node_can_connect(const struct node *node, const struct node *other);
+
+/* Makes a direct connection. Returns false if @other cannot be reached. */
 bool node_connect(struct node *node, const struct node *other);
+
+/* These two functions also cover the connections through tunnels (wires.h). */
 void node_disconnect(struct node *node, struct node *other);
 bool node_is_connected(const struct node *node, const struct node *other);
 

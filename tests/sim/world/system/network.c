@@ -22,6 +22,7 @@ struct link {
 	bool is_cut;
 	int64_t down_since; /* when packets stopped passing, or 0 while they pass */
 	unsigned interruptions;
+	unsigned moves; /* how often one of the two machines has moved */
 };
 
 static struct link links[MACHINES_MAX][MACHINES_MAX];
@@ -83,6 +84,31 @@ void network_set_power(struct machine *machine, bool is_on)
 		update_link(machine, other);
 }
 
+/* ---- routers ---- */
+
+static unsigned routers[MACHINES_MAX];
+
+void network_move(const struct machine *machine, unsigned router)
+{
+	routers[machine->index] = router;
+	each_machine (other) {
+		if (other == machine)
+			continue;
+		link_of(machine, other)->moves++;
+		link_of(machine, other)->interruptions++;
+	}
+}
+
+unsigned network_router_of(const struct machine *machine)
+{
+	return routers[machine->index];
+}
+
+bool network_may_dial(const struct machine *from, const struct machine *to)
+{
+	return routers[to->index] == NO_ROUTER || routers[to->index] == routers[from->index];
+}
+
 /* ---- packets ---- */
 
 enum packet_kind {
@@ -110,15 +136,25 @@ struct tcp {
 	struct list inbox;   /* struct packet, in the order of sending */
 	struct list item;    /* in `listeners`, if it listens */
 	bool is_connecting;
+	const struct machine *far_machine; /* NULL unless the socket has been connected */
+	unsigned moves;                    /* link.moves at that time */
+	void (*accepted)(struct machine *machine, struct tcp *tcp); /* See loopback_listen. */
 };
 
 static struct list listeners = { &listeners, &listeners };
 
-/* Returns NULL if no machine has this address. */
-static struct machine *machine_at(const struct sockaddr_in *address)
+static bool is_loopback(const struct sockaddr_in *address)
+{
+	return address->sin_addr.s_addr == htonl(INADDR_LOOPBACK);
+}
+
+/* Returns the machine that @from finds at this address, or NULL. */
+static struct machine *machine_at(struct machine *from, const struct sockaddr_in *address)
 {
 	const uint32_t index = ntohl(address->sin_addr.s_addr) - FIRST_ADDRESS;
 
+	if (is_loopback(address))
+		return from;
 	return index < MACHINES_MAX ? &machines[index] : NULL;
 }
 
@@ -126,13 +162,16 @@ static struct packet *deliver(struct tcp *to, const struct machine *sender, enum
 			      size_t size)
 {
 	struct packet *packet = allocate(sizeof(*packet) + size);
+	const int64_t delay = sender == to->descriptor.machine ? 0 : network_delay();
 
-	*packet = (struct packet){ .kind = kind,
-				   .sender = sender,
-				   .arrives = time_running() + network_delay(),
-				   .size = size };
+	*packet = (struct packet){
+		.kind = kind, .sender = sender, .arrives = time_running() + delay, .size = size
+	};
 	list_add_tail(&to->inbox, &packet->item);
-	descriptor_notify(&to->descriptor);
+	if (to->descriptor.fd < 0)
+		fibers_wake(to);
+	else
+		descriptor_notify(&to->descriptor);
 	return packet;
 }
 
@@ -140,6 +179,8 @@ static int64_t arrival(const struct tcp *tcp, const struct packet *packet)
 {
 	const struct link *link = link_of(tcp->descriptor.machine, packet->sender);
 
+	if (tcp->far_machine && tcp->moves != link->moves)
+		return NEVER;
 	return link->down_since != 0 && link->down_since <= packet->arrives ? NEVER
 									    : packet->arrives;
 }
@@ -208,7 +249,7 @@ static ssize_t write_tcp(struct descriptor *descriptor, const struct iovec *part
 		size += parts[i].iov_len;
 	trace_add(size);
 	if (!tcp->far_end) {
-		deliver(tcp, machine_at(&tcp->far), PACKET_RESET, 0);
+		deliver(tcp, tcp->far_machine, PACKET_RESET, 0);
 		return (ssize_t)size;
 	}
 	to = deliver(tcp->far_end, descriptor->machine, PACKET_DATA, size)->data;
@@ -293,6 +334,52 @@ static struct tcp *new_tcp(struct machine *machine)
 	return tcp;
 }
 
+static void pair_up(struct tcp *a, struct tcp *b)
+{
+	a->far_end = b;
+	b->far_end = a;
+	a->far = b->own;
+	b->far = a->own;
+	a->far_machine = b->descriptor.machine;
+	b->far_machine = a->descriptor.machine;
+	a->moves = b->moves = link_of(a->far_machine, b->far_machine)->moves;
+}
+
+/* Connects @tcp to the listener of @far at @to. Returns false if there is none. */
+static bool reach_listener(struct tcp *tcp, struct machine *far, const struct sockaddr_in *to)
+{
+	if (is_loopback(to))
+		tcp->own.sin_addr = to->sin_addr;
+	list_each_entry (struct tcp, listener, &listeners, item) {
+		struct tcp *accepted;
+
+		if (listener->descriptor.machine != far || listener->own.sin_port != to->sin_port ||
+		    is_loopback(&listener->own) != is_loopback(to))
+			continue;
+		accepted = new_tcp(far);
+		accepted->own = *to;
+		pair_up(tcp, accepted);
+		if (listener->accepted)
+			listener->accepted(far, accepted);
+		else
+			deliver(listener, tcp->descriptor.machine, PACKET_SYN, 0)->connection =
+			    accepted;
+		return true;
+	}
+	return false;
+}
+
+REPLACE("socketpair", int replaced_socketpair(int family, int type, int protocol, int ret[2]))
+{
+	struct tcp *a = new_tcp(fiber_machine()), *b = new_tcp(fiber_machine());
+
+	a->own = b->own = (struct sockaddr_in){ .sin_family = AF_UNIX };
+	pair_up(a, b);
+	ret[0] = descriptor_open(&a->descriptor, &tcp_ops);
+	ret[1] = descriptor_open(&b->descriptor, &tcp_ops);
+	return 0;
+}
+
 /* No other kind of socket exists, so nothing reaches the real network. */
 REPLACE("socket", int replaced_socket(int family, int type, int protocol))
 {
@@ -303,6 +390,8 @@ REPLACE("socket", int replaced_socket(int family, int type, int protocol))
 
 REPLACE("bind", int replaced_bind(int fd, const struct sockaddr_in *address, socklen_t length))
 {
+	if (is_loopback(address))
+		tcp_of(fd)->own.sin_addr = address->sin_addr;
 	if (address->sin_port != 0)
 		tcp_of(fd)->own.sin_port = address->sin_port;
 	return 0;
@@ -317,22 +406,14 @@ REPLACE("listen", int replaced_listen(int fd, int backlog))
 REPLACE("connect", int replaced_connect(int fd, const struct sockaddr_in *to, socklen_t length))
 {
 	struct tcp *tcp = tcp_of(fd);
-	struct machine *far = machine_at(to);
+	struct machine *far = machine_at(fiber_machine(), to);
 
 	if (!far)
 		return (int)system_result(-ENETUNREACH);
 	tcp->far = *to;
 	tcp->is_connecting = true;
-	list_each_entry (struct tcp, listener, &listeners, item) {
-		if (listener->descriptor.machine != far || listener->own.sin_port != to->sin_port)
-			continue;
-		tcp->far_end = new_tcp(far);
-		tcp->far_end->own = *to;
-		tcp->far_end->far = tcp->own;
-		tcp->far_end->far_end = tcp;
-		deliver(listener, fiber_machine(), PACKET_SYN, 0)->connection = tcp->far_end;
-	}
-	deliver(tcp, far, tcp->far_end ? PACKET_ACCEPT : PACKET_RESET, 0);
+	if (network_may_dial(fiber_machine(), far))
+		deliver(tcp, far, reach_listener(tcp, far, to) ? PACKET_ACCEPT : PACKET_RESET, 0);
 	return (int)system_result(-EINPROGRESS);
 }
 
@@ -347,6 +428,16 @@ REPLACE("accept4", int replaced_accept(int fd, struct sockaddr *ret, socklen_t *
 	connection = packet->connection;
 	drop(packet);
 	return descriptor_open(&connection->descriptor, &tcp_ops);
+}
+
+REPLACE("shutdown", int replaced_shutdown(int fd, int how))
+{
+	const struct tcp *tcp = tcp_of(fd);
+
+	need(how == SHUT_WR);
+	if (tcp->far_end)
+		deliver(tcp->far_end, fiber_machine(), PACKET_FIN, 0);
+	return 0;
 }
 
 /* libuv asks for the option SO_ERROR to learn how a connect has ended. */
@@ -385,4 +476,50 @@ REPLACE("getpeername", int replaced_getpeername(int fd, struct sockaddr_in *ret,
 	*ret = tcp_of(fd)->far;
 	*length = sizeof(*ret);
 	return 0;
+}
+
+/* ---- loopback sockets without a descriptor ---- */
+
+static struct sockaddr_in loopback_at(unsigned port)
+{
+	return (struct sockaddr_in){ .sin_family = AF_INET,
+				     .sin_port = htons((uint16_t)port),
+				     .sin_addr = { htonl(INADDR_LOOPBACK) } };
+}
+
+struct tcp *loopback_listen(struct machine *machine, unsigned port,
+			    void (*accepted)(struct machine *machine, struct tcp *tcp))
+{
+	struct tcp *tcp = new_tcp(machine);
+
+	tcp->own = loopback_at(port);
+	tcp->accepted = accepted;
+	list_add_tail(&listeners, &tcp->item);
+	return tcp;
+}
+
+struct tcp *loopback_dial(struct machine *machine, unsigned port)
+{
+	const struct sockaddr_in to = loopback_at(port);
+	struct tcp *tcp = new_tcp(machine);
+
+	if (reach_listener(tcp, machine, &to))
+		return tcp;
+	loopback_close(tcp);
+	return NULL;
+}
+
+ssize_t loopback_read(struct tcp *tcp, void *to, size_t n)
+{
+	return read_tcp(&tcp->descriptor, to, n);
+}
+
+void loopback_write(struct tcp *tcp, void *data, size_t n)
+{
+	write_tcp(&tcp->descriptor, &(struct iovec){ data, n }, 1);
+}
+
+void loopback_close(struct tcp *tcp)
+{
+	close_tcp(&tcp->descriptor);
 }
