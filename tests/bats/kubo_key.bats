@@ -76,7 +76,7 @@ prepare() {
 	[ "$(stat -c %a "$repository")" = 700 ]
 }
 
-# applied PROFILE...: prints the configuration as these profiles of Kubo would leave it, without two defaults that they write.
+# applied PROFILE...: prints the configuration as these profiles of Kubo would leave it, without the defaults that they write.
 applied() {
 	local profile
 	rm -rf "$HOME/copy"
@@ -84,7 +84,7 @@ applied() {
 	for profile; do
 		IPFS_PATH=$HOME/copy ipfs config profile apply "$profile" >/dev/null
 	done
-	jq -S 'del(.AutoConf.URL, .Plugins.Plugins.telemetry.Disabled)' "$HOME/copy/config"
+	jq -S 'del(.AutoConf.URL, .Plugins.Plugins.telemetry.Disabled, (.Internal | .. | nulls))' "$HOME/copy/config"
 }
 
 @test "a private repository has the mode 0700 and no gateway, unless the user has chosen an address" {
@@ -103,7 +103,7 @@ applied() {
 	stage "a public Kubo gets the gateway back, and the settings of Kubo's profiles"
 	"$script" public
 	has_gateway "$default_gateway"
-	diff <(jq -S . "$repository/config") <(applied autoconf-on announce-on)
+	diff <(jq -S 'del(.Internal | .. | nulls)' "$repository/config") <(applied autoconf-on announce-on)
 	"$script" private
 	has_gateway none
 
@@ -118,6 +118,28 @@ applied() {
 	old_access /ip4/127.0.0.1/tcp/8081
 	prepare
 	has_gateway /ip4/127.0.0.1/tcp/8081
+}
+
+@test "a private Kubo asks all connected nodes for blocks, unless the user has chosen otherwise" {
+	local setting=.Internal.Bitswap.BroadcastControl.Enable
+	prepare
+	jq -e "$setting == false" "$repository/config"
+
+	stage "the repository is of an earlier release"
+	IPFS_PATH=$repository kubo_config '.Internal = {}'
+	run_both
+	stop_both
+	jq -e "$setting == false" "$repository/config"
+
+	stage "the user has a value"
+	IPFS_PATH=$repository kubo_config "$setting = true"
+	run_both
+	stop_both
+	jq -e "$setting" "$repository/config"
+
+	stage "a public Kubo has the default"
+	"$script" public
+	jq -e "$setting == null" "$repository/config"
 }
 
 # kubo_by_hand: starts Kubo without the script.
