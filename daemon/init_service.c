@@ -17,6 +17,8 @@
 /* ---- ports ---- */
 
 #define PORTS_MAX 8
+#define ANY_IPV4 "/ip4/0.0.0.0/tcp/"
+#define ANY_IPV6 "/ip6/::/tcp/"
 
 /* Sockets bound to the ports found so far, so that none is found twice. */
 struct ports {
@@ -79,17 +81,40 @@ static const char *listen_key(const struct conf_section *schema)
 								    : NULL;
 }
 
-/* Replaces the ports in the listen addresses of @section: one string, or a list. */
+/* Returns the text that follows @prefix in the first of @addresses that begins with it, and sets
+ * *ret_index. Returns NULL if there is none. */
+static const char *port_after(const char *prefix, const json_t *addresses, size_t *ret_index)
+{
+	for (size_t i = 0; i < json_array_size(addresses); i++) {
+		const char *text = json_string_value(json_array_get(addresses, i));
+
+		if (text && strncmp(text, prefix, strlen(prefix)) == 0) {
+			*ret_index = i;
+			return text + strlen(prefix);
+		}
+	}
+	return NULL;
+}
+
+/* Replaces the ports in the listen addresses of @section: one string, or a list. If IPv4 and IPv6
+ * share a port, they share the new one too. */
 static int replace_ports(struct ports *ports, const struct conf_section *schema, json_t *section,
 			 struct err *e)
 {
 	json_t *addresses = conf_get(section, listen_key(schema)), *address;
+	size_t i, ipv4_index = 0, ipv6_index = 0;
+	const char *ipv4_port = port_after(ANY_IPV4, addresses, &ipv4_index);
+	const char *ipv6_port = port_after(ANY_IPV6, addresses, &ipv6_index);
+	const bool is_shared = ipv4_port && ipv6_port && strcmp(ipv4_port, ipv6_port) == 0;
 	int r = json_is_string(addresses) ? replace_port(ports, addresses, e) : 0;
-	size_t i;
 
 	json_array_foreach (addresses, i, address)
 		r = r < 0 ? r : replace_port(ports, address, e);
-	return r;
+	if (r < 0 || !is_shared)
+		return r;
+	address = json_sprintf(ANY_IPV6 "%s", port_after(ANY_IPV4, addresses, &ipv4_index));
+	r = json_array_set_new(addresses, ipv6_index, address);
+	return r < 0 ? err_sys(e, -ENOMEM, "%s", schema->path) : 0;
 }
 
 int init_service_ports(json_t *doc, struct err *e)
@@ -257,11 +282,14 @@ static int make_section(const struct init_service *service, const struct conf_se
 		in = json_pack("{sbsb}", "merge", true, "relay", true);
 		r = in ? 0 : err_sys(e, -ENOMEM, "%s", schema->path);
 	}
-	if (service->random_ports && listen_key(schema)) {
+	if (schema == &conf_cluster || (service->random_ports && listen_key(schema)))
 		r = conf_normalize(schema, NULL, &defaults, &in, NULL, e);
-		if (r == 0)
-			r = replace_ports(ports, schema, in, e);
-	}
+	if (r == 0 && schema == &conf_cluster &&
+	    json_array_append_new(conf_get(in, listen_key(schema)), json_string(ANY_IPV6 "9096")) <
+		0)
+		r = err_sys(e, -ENOMEM, "%s", schema->path);
+	if (r == 0 && service->random_ports && listen_key(schema))
+		r = replace_ports(ports, schema, in, e);
 	if (r == 0)
 		r = conf_normalize(schema, in, &with_env, &section, NULL, e);
 	json_decref(in);

@@ -35,7 +35,7 @@ struct init_service {
  * invalid, or another -errno. */
 int init_service_text(const struct init_service *service, struct buf *out, struct err *e);
 
-/* Replaces the ports of the IPv4 listen addresses in @doc by free ports, for --randomports. Returns
+/* Replaces the ports of the listen addresses in @doc by free ports, for --randomports. Returns
  * 0 or -errno. */
 int init_service_ports(json_t *doc, struct err *e);
 

@@ -11,7 +11,26 @@
 #include "types/reach.h"
 #include "types/rpc_types.h"
 
-static void add_addresses(const struct rpc_id *self, enum reach reach,
+static bool is_ipv6(const struct multiaddr *address)
+{
+	uint8_t ip[16];
+
+	return multiaddr_ip(address, ip) == sizeof(ip);
+}
+
+/* Returns how many IPv6 addresses the invitation may have. A machine can have many temporary ones,
+ * which are public. They must not displace the address of its local network or its VPN. */
+static size_t room_for_ipv6(const struct rpc_id *self)
+{
+	size_t room = INVITATION_ADDRESSES_MAX;
+
+	for (size_t i = 0; i < self->n_addresses && room > INVITATION_ADDRESSES_MAX / 2; i++)
+		room -=
+		    !is_ipv6(&self->addresses[i]) && reach_of(&self->addresses[i]) > REACH_MACHINE;
+	return room;
+}
+
+static void add_addresses(const struct rpc_id *self, enum reach reach, size_t *ipv6_room,
 			  struct invitation *invitation)
 {
 	char name[256];
@@ -21,10 +40,12 @@ static void add_addresses(const struct rpc_id *self, enum reach reach,
 
 		multiaddr_cut_peerid(&address);
 		if (invitation->n_addresses < INVITATION_ADDRESSES_MAX &&
-		    reach_of(&address) == reach &&
+		    reach_of(&address) == reach && (*ipv6_room > 0 || !is_ipv6(&address)) &&
 		    (multiaddr_is_plain_tcp(&address) ||
-		     multiaddr_dnsaddr(&address, name, sizeof(name)) == 0))
+		     multiaddr_dnsaddr(&address, name, sizeof(name)) == 0)) {
 			invitation->addresses[invitation->n_addresses++] = address;
+			*ipv6_room -= is_ipv6(&address);
+		}
 	}
 }
 
@@ -38,11 +59,13 @@ static int set_addresses(struct cluster *cluster, struct invitation *invitation,
 	if (r == 0)
 		r = rpc_id_decode(encoded.data, encoded.len, &memory, &self, NULL);
 	if (r == 0) {
-		add_addresses(&self, REACH_WORLD, invitation);
-		add_addresses(&self, REACH_NETWORK, invitation);
+		size_t ipv6_room = room_for_ipv6(&self);
+
+		add_addresses(&self, REACH_WORLD, &ipv6_room, invitation);
+		add_addresses(&self, REACH_NETWORK, &ipv6_room, invitation);
+		if (invitation->n_addresses == 0)
+			add_addresses(&self, REACH_MACHINE, &ipv6_room, invitation);
 	}
-	if (r == 0 && invitation->n_addresses == 0)
-		add_addresses(&self, REACH_MACHINE, invitation);
 	bump_free_all(memory.chunks);
 	buf_deinit(&encoded);
 	if (r < 0)

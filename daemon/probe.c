@@ -7,13 +7,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "net/host/targets.h"
+#include "net/host/listen_all.h"
 #include "util/program.h"
 
 /* ---- ports ---- */
 
 /* Binds with the same socket options as libuv. */
-static int try_bind(const struct sockaddr *at)
+static int try_bind(void *unused, const struct sockaddr *at, const char *name)
 {
 	const int on = 1;
 	socklen_t len =
@@ -33,28 +33,10 @@ static int try_bind(const struct sockaddr *at)
 
 int probe_ports(const struct config *config, struct err *e)
 {
-	const struct multiaddr *failed = NULL;
-	struct buf text = BUF_INIT(0);
-	int r = 0, status = 0;
+	const int r =
+	    listen_all(config->cluster.listen.v, config->cluster.listen.n, try_bind, NULL, e);
 
-	for (size_t i = 0; i < config->cluster.listen.n; i++) {
-		const struct multiaddr *address = &config->cluster.listen.v[i];
-		struct targets t = { 0 };
-
-		if (targets_add_ip(&t, address) < 0)
-			continue;
-		r = try_bind((const struct sockaddr *)&t.v[0]);
-		if (r == 0)
-			return 0;
-		status = r;
-		failed = address;
-	}
-	if (!failed)
-		return 0;
-	if (multiaddr_format(failed, &text) == 0 && buf_terminate(&text) == 0)
-		err_sys(e, status, "cannot listen on %s", (const char *)text.data);
-	buf_deinit(&text);
-	return probe_explain_port(config, status, e);
+	return probe_explain_port(config, r, e);
 }
 
 int probe_explain_port(const struct config *config, int r, struct err *e)

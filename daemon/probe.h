@@ -10,7 +10,7 @@
 #include "util/err.h"
 
 /* Tries to listen on the TCP addresses of cluster.listen_multiaddress. Returns 0 if one works or
- * none is configured, otherwise the last error, such as -EADDRINUSE. */
+ * none is configured, otherwise the first error, such as -EADDRINUSE. */
 int probe_ports(const struct config *config, struct err *e);
 
 /* Adds advice on choosing free ports to the message in @e if @r is -EADDRINUSE. Returns @r. */

@@ -87,7 +87,9 @@ The prefix of the variables is *CLUSTER*.
 *listen_multiaddress* = "/ip4/0.0.0.0/tcp/9096" and a QUIC address [z]
 	The peer listens on this address, or list of addresses. At least one is
 	required. Only TCP addresses have an effect, so the default
-	"/ip4/0.0.0.0/udp/9096/quic" has none.
+	"/ip4/0.0.0.0/udp/9096/quic" has none. New configurations also have
+	"/ip6/::/tcp/9096". The peer starts if it can listen on one address, so it
+	needs no IPv6. It leaves out "::" if that port is in use at "0.0.0.0".
 
 *announce_multiaddress*, *no_announce_multiaddress* = []
 	The peer announces the addresses of the first key instead of its own, and
@@ -314,6 +316,14 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 *on_demand* = false
 	With true, the peer holds no copies. It shows everything, fetches what is
 	read, and keeps what was written on it until other peers have that.
+
+*relay* = false (*pinfs --init* and a first start write true)
+	With true, members that cannot reach each other connect through a member that
+	both reach, and their Kubo nodes connect through a tunnel between the peers.
+	Both ends and the relay need this setting. A firewall between members then
+	does not separate them. Only trusted members can use a relay or a tunnel, and
+	they reach only members and their Kubo nodes. The setting has no effect if
+	the secret is empty and all peers are trusted.
 
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days, or for an hour; see

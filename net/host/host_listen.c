@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/host/host_internal.h"
+#include "net/host/listen_all.h"
 #include "types/reach.h"
 
 #define LOG_AREA "host"
@@ -129,41 +130,22 @@ static int listen_on(struct host *host, const struct sockaddr *at)
 	return r;
 }
 
-static int listen_at(struct host *host, const struct multiaddr *address, struct err *e)
+static int listen_at(void *arg, const struct sockaddr *at, const char *name)
 {
-	struct buf text = BUF_INIT(0);
-	struct targets targets = { 0 };
-	const char *name = "?";
-	int r = 0;
+	struct host *host = arg;
+	const int r = host->n_listeners < HOST_LISTENERS_MAX ? listen_on(host, at) : 0;
 
-	if (multiaddr_format(address, &text) == 0 && buf_terminate(&text) == 0)
-		name = (const char *)text.data;
-	if (targets_add_ip(&targets, address) < 0) {
-		log_dbg("not listening on %s: only IP addresses with a TCP port are supported",
-			name);
-	} else {
-		r = listen_on(host, (const struct sockaddr *)&targets.v[0]);
-		if (r < 0) {
-			err_sys(e, r, "cannot listen on %s", name);
-			log_warn("cannot listen on %s: %s", name, strerror(-r));
-		}
-	}
-	buf_deinit(&text);
+	/* New configurations name IPv6, which a machine need not have. */
+	if (r == -EAFNOSUPPORT)
+		log_dbg("not listening on %s: %s", name, strerror(-r));
+	else if (r < 0)
+		log_warn("cannot listen on %s: %s", name, strerror(-r));
 	return r;
 }
 
 int listen_start(struct host *host, struct err *e)
 {
-	struct err why = { 0 };
-	int r = 0;
-
-	for (size_t i = 0; i < host->opt.n_listen && host->n_listeners < HOST_LISTENERS_MAX; i++) {
-		int failed = listen_at(host, &host->opt.listen[i], &why);
-
-		if (failed < 0)
-			r = failed;
-	}
-	return host->n_listeners > 0 || r == 0 ? 0 : err_set(e, r, "%s", why.msg);
+	return listen_all(host->opt.listen, host->opt.n_listen, listen_at, host, e);
 }
 
 void listen_close(struct host *host)

@@ -149,7 +149,7 @@ config_copy() {
 	[ "$status" -eq 0 ]
 	jq -r '.cluster.listen_multiaddress[], .api[].listen_multiaddress, .api[].http_listen_multiaddress
 		| select(.)' "$D/service.json" >"$BATS_TEST_TMPDIR/addresses"
-	[ "$(wc -l <"$BATS_TEST_TMPDIR/addresses")" = 5 ]
+	[ "$(wc -l <"$BATS_TEST_TMPDIR/addresses")" = 6 ]
 	run ! grep -E '/909[4-7](/|$)' "$BATS_TEST_TMPDIR/addresses"
 	[ "$(grep tcp "$BATS_TEST_TMPDIR/addresses" | grep -Eo '[0-9]+$' | sort -u | wc -l)" = 4 ]
 }

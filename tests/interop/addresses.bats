@@ -118,6 +118,55 @@ went() {
 	wait_for 20 jq -e .connected "$(mnt 3)/peers/$(peer_id 2).json"
 }
 
+# new_peer N: creates host N with IPv6, and a configuration that keeps the addresses of pinfs --init.
+new_peer() {
+	host_add "$1"
+	host_add_ip6 "$1"
+	"$PINFS" --init -o "config=$(cfg "$1")"
+	cluster_config "$(cfg "$1")" "$1" \
+		".cluster.listen_multiaddress = $(jq -c .cluster.listen_multiaddress "$(cfg "$1")/service.json")"
+}
+
+@test "a new configuration listens on IPv6 too, and many such addresses leave room for IPv4 in an invitation" {
+	local i
+	new_peer 5
+	new_peer 6
+	for i in {1..9}; do
+		on 5 ip addr add "2a00:77::$i/64" dev eth0 nodad
+	done
+	ours_start 5
+	ours_start 6 --join "$(sed -n 's/.*--join //p' "$(mnt 5)/peers/invite")"
+	wait_for 20 grep -F "Reached host5 at 10.77.0.5" "$(mnt 6).log"
+	wait_for 20 jq -e .connected "$(mnt 6)/peers/$(peer_id 5).json"
+
+	stage "the second machine comes into a network without IPv4"
+	pinfs_stop "$(mnt 6)"
+	on 6 ip -4 addr flush dev eth0
+	ours_start 6
+	touch "$(mnt 6)/pins/$(cid_of "over IPv6").json"
+	wait_for 20 ours_has 5 "$(cid_of "over IPv6")"
+}
+
+@test "a new configuration starts without a warning on a machine that has no IPv6" {
+	new_peer 7
+	become 7 python3 "$BATS_TEST_DIRNAME/lib/without_ipv6.py" "$PINFS" -f --no-mount -o "config=$(cfg 7)" >"$(mnt 7).log" 2>&1 3>&- &
+	echo $! >"$BATS_FILE_TMPDIR/without-ipv6.pid"
+	wait_for 20 rest 7 id
+	[ "$(on 7 ss -Htln sport 9096 | awk '{ print $4 }')" = 0.0.0.0:9096 ]
+	run ! grep -i -e "cannot listen" -e "address family" "$(mnt 7).log"
+}
+
+@test "a second peer on a machine is told to choose other ports, even if the first one has only IPv4" {
+	host_add 8
+	ours_init 8
+	ours_start 8
+	"$PINFS" --init -o "config=$(cfg 9)"
+	run ! on 8 timeout 20 "$PINFS" -f --no-mount -o "config=$(cfg 9)"
+	[[ $output == *"cannot listen on /ip4/0.0.0.0/tcp/9096"*--randomports* ]]
+	"$PINFS" --init --randomports -o "config=$(cfg 9)"
+	run ! grep /9096 "$(cfg 9)/service.json"
+}
+
 @test "a listen address that is not this machine's stops the start with the reason" {
 	ours_init 4 '.cluster.listen_multiaddress = ["/ip4/192.0.2.1/tcp/9096"]'
 	cp "$BATS_FILE_TMPDIR/host3.ns" "$BATS_FILE_TMPDIR/host4.ns"

@@ -28,13 +28,16 @@ static char *init(const char *scratch, enum config_consensus consensus, struct i
 	return folder;
 }
 
-/* Without our sections, and with the name and the secret of the recorded file. */
+/* Without our sections and IPv6, and with the name and the secret of the recorded file. */
 static void assert_as_recorded(const char *folder, const char *name)
 {
 	char *text = folder_get(folder, CONFIG_FILE), *want_text = vectors_config(name);
 	json_t *doc = json_loads(text, 0, NULL), *want = json_loads(want_text, 0, NULL);
 	json_t *cluster = json_object_get(doc, "cluster"), *store;
+	json_t *listen = json_object_get(cluster, "listen_multiaddress");
 
+	assert_string_equal(json_string_value(json_array_get(listen, 2)), "/ip6/::/tcp/9096");
+	json_array_remove(listen, 2);
 	assert_int_equal(strlen(json_string_value(json_object_get(cluster, "secret"))), 64);
 	json_object_set(cluster, "secret",
 			json_object_get(json_object_get(want, "cluster"), "secret"));
@@ -74,6 +77,7 @@ static void a_new_folder_has_what_the_reference_writes(void **state)
 	assert_true(c->crdt.trust_all);
 	assert_true(c->cluster.has_secret);
 	assert_true(c->fs.merge);
+	assert_true(c->fs.relay);
 	config_free(c);
 	free(folder);
 }
@@ -332,7 +336,7 @@ static void a_typed_secret_that_is_none_is_refused(void **state)
 	free(folder);
 }
 
-/* The ports of the four listeners, five addresses. */
+/* The ports of the four listeners, five addresses. IPv6 must have the first port. */
 static void ports_of(const char *folder, unsigned ret[5])
 {
 	static const char *const paths[][3] = { { "cluster", NULL, "listen_multiaddress" },
@@ -353,7 +357,12 @@ static void ports_of(const char *folder, unsigned ret[5])
 		for (size_t k = 0; k < (json_is_array(v) ? json_array_size(v) : 1); k++) {
 			const char *a =
 			    json_string_value(json_is_array(v) ? json_array_get(v, k) : v);
+			unsigned ipv6_port;
 
+			if (sscanf(a, "/ip6/::/tcp/%u", &ipv6_port) == 1) {
+				assert_int_equal(ipv6_port, ret[0]);
+				continue;
+			}
 			assert_true(n < 5);
 			assert_int_equal(sscanf(a, "/ip4/%*[0-9.]/%*[a-z]/%u", &ret[n++]), 1);
 		}
@@ -409,7 +418,7 @@ static void random_ports_are_free_ones_and_differ(void **state)
 	assert_int_not_equal(port[2], port[3]);
 	assert_int_not_equal(port[3], port[4]);
 	assert_int_equal(config_load(folder, &c, NULL), 0);
-	assert_int_equal(c->cluster.listen.n, 2);
+	assert_int_equal(c->cluster.listen.n, 3);
 	assert_true(c->cluster.disable_repinning); /* the section is complete */
 	config_free(c);
 	free(folder);
