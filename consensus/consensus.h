@@ -419,6 +419,9 @@ struct consensus_ops {
 	/* Starts to join the cluster of request->peer, and reports the result to request->done.
 	 * After a failure, request->error says whether the join may still be committed. */
 	void (*join)(struct consensus *consensus, struct consensus_peer *request);
+	/* Returns true if @peer has recently asked this peer to be added to the peerset, or if this
+	 * peer is joining through @peer. */
+	bool (*joins_with)(struct consensus *consensus, const struct peerid *peer);
 	/* Starts to remove the member request->peer, and reports the result to request->done. After
 	 * a failure, request->error says whether the removal may still be committed. */
 	void (*remove)(struct consensus *consensus, struct consensus_peer *request);

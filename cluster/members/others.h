@@ -34,6 +34,8 @@ struct member {
 	 * list of members (the peerset), even one that is down. In crdt mode, this equals
 	 * @alive. */
 	bool present;
+	/* The member through which the connection runs. It is empty unless that is a circuit. */
+	struct peerid relay;
 	uint64_t rtt_ms;   /* round-trip time; 0 if unknown */
 	const char *agent; /* the peer's program and version; "" if unknown */
 	/* The peer's description of itself (name, addresses, Kubo node), from its last answer to an
@@ -65,6 +67,7 @@ bool cluster_find_member(const struct cluster *cluster, const struct peerid *pee
 #define CLUSTER_NAMED_MAX 4
 /* Size of cluster_network.behind_nat in bytes. */
 #define CLUSTER_ANNOUNCE_MAX 512
+#define CLUSTER_CONTACTS_MAX 2 /* Size of cluster_network.contacts. */
 
 /* A snapshot of this peer's network state, at most a few seconds old. */
 struct cluster_network {
@@ -89,6 +92,10 @@ struct cluster_network {
 	/* If this peer is behind NAT, the suggested value of announce_multiaddress: a JSON list of
 	 * its public and private addresses. Otherwise "". */
 	char behind_nat[CLUSTER_ANNOUNCE_MAX];
+	/* Addresses of other members, with their IDs, for a new machine that cannot reach this
+	 * peer. The most promising one is first. */
+	struct multiaddr contacts[CLUSTER_CONTACTS_MAX];
+	size_t n_contacts;
 };
 
 /* Copies the latest snapshot of the network state to @ret. Returns false if this peer runs without

@@ -12,6 +12,8 @@
 #define JOIN_RETRY_MS 1000 /* minimum time between two requests to join */
 #define LOSS_MS 5000       /* average time between lost connections that are restored at once */
 #define RESEND_MS 3000     /* until an unanswered request is sent again */
+/* A request to join counts for so long, since its sender turns to the leader as soon as it can. */
+#define APPLICANT_MS 30000
 /* Until the caller gets an error; the peer keeps trying to join. */
 #define JOIN_MS (10 * 60 * 1000)
 #define RESET_RETRY_MS 10000  /* delay after a failed reset, or after peer.json was not written */
@@ -186,6 +188,32 @@ static void update_own_membership(struct raft_node *node)
 	}
 }
 
+void peerset_note_applicant(struct raft_node *node, const struct peerid *peer)
+{
+	struct applicant *all = node->peerset.applicants, *place = all;
+
+	for (size_t i = 1; i < CONSENSUS_PEERS_MAX && !peerid_equal(&place->peer, peer); i++)
+		if (peerid_equal(&all[i].peer, peer) || all[i].until_ms < place->until_ms)
+			place = &all[i];
+	*place = (struct applicant){ *peer, clock_mono_ms() + APPLICANT_MS };
+}
+
+bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)
+{
+	const struct raft_node *node = raft_node_of(consensus);
+	const struct peerset *peerset = &node->peerset;
+
+	for (size_t i = 0; i < CONSENSUS_PEERS_MAX; i++)
+		if (peerid_equal(&peerset->applicants[i].peer, peer) &&
+		    clock_mono_ms() < peerset->applicants[i].until_ms)
+			return true;
+	if (node->phase != PHASE_BLANK && node->peer.voted)
+		return false;
+	/* While this peer receives the log, its peerset can be older than the member @peer. */
+	return peerset_is_contact(node, peer) || peerid_equal(peer, &peerset->join_target) ||
+	       peerid_is_among(node->opt.join, node->opt.n_join, peer);
+}
+
 /* ---- removing ---- */
 
 void peerset_remove(struct consensus *consensus, struct consensus_peer *request)
@@ -235,7 +263,8 @@ void peerset_handle_answer(struct raft_node *node, uint64_t request, int status,
 	if (request == peerset->join_request && status == -EAGAIN) {
 		if (peerid_parse(text, strlen(text), &leader, NULL) == 0) {
 			peerset->contact = leader;
-			peerset->join_ms = 0;
+			if (peerid_is_among(peerset->connected, peerset->n_connected, &leader))
+				peerset->join_ms = 0;
 		}
 		return;
 	}

@@ -358,6 +358,7 @@ static const struct consensus_ops ops = {
 	.problems = node_status_problems,
 	.members = node_status_members,
 	.join = peerset_join,
+	.joins_with = peerset_joins_with,
 	.remove = peerset_remove,
 	.close = raft_node_close,
 };
