@@ -192,7 +192,7 @@ static bool network_found(void *arg, const struct mdns_found *found)
 {
 	struct network *network = arg;
 
-	if (host_is_connected(network->host, &found->peer)) {
+	if (host_is_direct(network->host, &found->peer)) {
 		host_keep(network->host, &found->peer);
 		return true;
 	}

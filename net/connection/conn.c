@@ -17,6 +17,8 @@ static void on_timer_closed(uv_handle_t *handle)
 	struct conn *conn = handle->data;
 
 	assert(list_empty(&conn->streams));
+	if (conn->is_relayed)
+		conn->ctx->closed(conn->ctx->arg, conn, &conn->why);
 	layers_clear(conn);
 	buf_deinit(&conn->sending);
 	free(conn);
@@ -34,7 +36,13 @@ static void on_tcp_closed(uv_handle_t *handle)
 void conn_close_handles(struct conn *conn)
 {
 	uv_timer_stop(&conn->timer);
-	uv_close((uv_handle_t *)&conn->tcp, on_tcp_closed);
+	if (conn->carrier)
+		stream_close(conn->carrier);
+	conn->carrier = NULL;
+	if (conn->is_relayed)
+		uv_close((uv_handle_t *)&conn->timer, on_timer_closed);
+	else
+		uv_close((uv_handle_t *)&conn->tcp, on_tcp_closed);
 }
 
 void conn_fail(struct conn *conn, const struct err *why)
@@ -59,14 +67,16 @@ void conn_close(struct conn *conn)
 
 /* ---- creating ---- */
 
-static int conn_new(const struct conn_context *ctx, bool dialer, struct conn **ret, struct err *e)
+/* The connection gets a socket if @carrier is NULL. */
+static int conn_new(const struct conn_context *ctx, bool dialer, struct stream *carrier,
+		    struct conn **ret, struct err *e)
 {
 	struct conn *conn = calloc(1, sizeof(*conn));
 	int r;
 
 	if (!conn)
 		return err_sys(e, -ENOMEM, "creating a connection");
-	r = uv_tcp_init(ctx->loop, &conn->tcp);
+	r = carrier ? 0 : uv_tcp_init(ctx->loop, &conn->tcp);
 	if (r < 0) {
 		free(conn);
 		return err_sys(e, r, "creating a socket");
@@ -75,6 +85,8 @@ static int conn_new(const struct conn_context *ctx, bool dialer, struct conn **r
 	conn->tcp.data = conn->timer.data = conn->connect.data = conn->write.data = conn;
 	conn->ctx = ctx;
 	conn->dialer = dialer;
+	conn->carrier = carrier;
+	conn->is_relayed = carrier != NULL;
 	list_init(&conn->streams);
 	list_init(&conn->relieved);
 	*ret = conn;
@@ -126,7 +138,7 @@ int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 	      const struct peerid *expected, uint64_t timeout_ms, struct conn **ret, struct err *e)
 {
 	struct conn *conn;
-	int r = conn_new(ctx, true, &conn, e);
+	int r = conn_new(ctx, true, NULL, &conn, e);
 
 	if (r < 0)
 		return r;
@@ -147,7 +159,7 @@ int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct co
 		struct err *e)
 {
 	struct conn *conn;
-	int r = conn_new(ctx, false, &conn, e), len = sizeof(conn->remote);
+	int r = conn_new(ctx, false, NULL, &conn, e), len = sizeof(conn->remote);
 
 	if (r < 0)
 		return r;
@@ -163,6 +175,29 @@ int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct co
 		conn_abandon(conn);
 		return r;
 	}
+	conn_wake(conn);
+	*ret = conn;
+	return 0;
+}
+
+int conn_adopt(const struct conn_context *ctx, struct stream *carrier, bool dialer,
+	       const struct peerid *expected, const uint8_t *early, size_t n_early,
+	       struct conn **ret)
+{
+	struct err e = { 0 };
+	struct conn *conn;
+	int r = conn_new(ctx, dialer, carrier, &conn, &e);
+
+	if (r < 0) {
+		stream_reset(carrier, YAMUX_RESET_LIMIT);
+		return r;
+	}
+	conn->expected = *expected;
+	conn->upgrade_deadline = uv_now(ctx->loop) + CONN_UPGRADE_IN_MS;
+	if (layers_start(conn, &e) < 0)
+		conn_fail(conn, &e);
+	/* The early bytes cannot complete the handshake, because nothing was sent yet. */
+	conn_read_carrier(conn, early, n_early);
 	conn_wake(conn);
 	*ret = conn;
 	return 0;
@@ -191,6 +226,11 @@ void *conn_arg(const struct conn *conn)
 bool conn_is_dialer(const struct conn *conn)
 {
 	return conn->dialer;
+}
+
+bool conn_is_relayed(const struct conn *conn)
+{
+	return conn->is_relayed;
 }
 
 bool conn_is_open(const struct conn *conn)

@@ -1,5 +1,6 @@
 /*
- * One connection to a peer. It begins as a TCP socket, and is then "upgraded" in three steps:
+ * One connection to a peer. It begins as a TCP socket, or as a stream to a relay (conn_adopt), and
+ * is then "upgraded" in three steps:
  *  1. All further bytes are encrypted with the cluster secret (libp2p's "private network").
  *  2. The peers agree on the security protocol Noise, using libp2p's multistream-select.
  *  3. The Noise handshake authenticates both peers.
@@ -83,6 +84,14 @@ int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e);
 
+/* Starts a "relayed" connection, which uses the stream @carrier in place of a socket, and has no
+ * addresses. The peer must have the ID @expected, and the upgrade may take CONN_UPGRADE_IN_MS.
+ * @early has the first @n_early received bytes. Returns 0, and the loop later calls `open` or
+ * `closed`; or resets @carrier and returns -ENOMEM. */
+int conn_adopt(const struct conn_context *ctx, struct stream *carrier, bool dialer,
+	       const struct peerid *expected, const uint8_t *early, size_t n_early,
+	       struct conn **ret);
+
 /* Closes the connection. An open connection first announces this to the peer, with a yamux go-away
  * frame. The streams end with -ECANCELED before this function returns, and their queued data is
  * lost. The loop calls `closed` later. Does nothing if the connection is already closing. */
@@ -101,6 +110,9 @@ void *conn_arg(const struct conn *conn);
 
 /* Returns true if the local peer has dialled the connection, and false if it has accepted it. */
 bool conn_is_dialer(const struct conn *conn);
+
+/* Returns true if conn_adopt has started the connection. */
+bool conn_is_relayed(const struct conn *conn);
 
 /* Returns true if the upgrade is complete and the connection is not closing. */
 bool conn_is_open(const struct conn *conn);

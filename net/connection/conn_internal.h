@@ -19,6 +19,7 @@
 
 #include "net/connection/conn.h"
 #include "net/connection/fifo.h"
+#include "net/connection/flight.h"
 #include "net/connection/mss.h"
 #include "net/connection/noise.h"
 #include "net/connection/pnet.h"
@@ -50,6 +51,10 @@ struct conn {
 
 	/* ---- conn_turn.c ---- */
 
+	/* A relayed connection uses @carrier in place of @tcp. @carrier is NULL once it has ended.
+	 */
+	bool is_relayed;
+	struct stream *carrier;
 	uv_tcp_t tcp;
 	uv_timer_t timer;
 	uv_connect_t connect;
@@ -115,6 +120,9 @@ void conn_lost(struct conn *conn, int r);
 
 /* Starts reading from the socket. Returns 0 or a libuv error. */
 int conn_read(struct conn *conn);
+
+/* Takes over conn->carrier and starts reading from it, beginning with the @n_early bytes @early. */
+void conn_read_carrier(struct conn *conn, const uint8_t *early, size_t n_early);
 
 /* ---- conn_layers.c ---- */
 
@@ -185,8 +193,10 @@ struct stream {
 	struct list refused;
 	/* Links the stream into the global list of streams that have more than STREAM_QUEUE_SMALL
 	 * bytes queued. These streams get the timeout STREAM_STUCK_MS when a write to any stream is
-	 * refused because of STREAM_QUEUE_TOTAL_MAX. */
+	 * refused because of STREAM_QUEUE_TOTAL_MAX. Bulk streams have a list of their own. */
 	struct list loaded;
+	bool is_bulk, is_paced; /* True after stream_make_bulk, and after stream_pace. */
+	struct flight flight;   /* The limit of a paced stream. */
 };
 
 /* Fills @ret with the callbacks that pass yamux's events to the streams of @conn. */
@@ -228,9 +238,9 @@ void stream_fail(struct stream *stream, uint32_t code, int why);
  * stream once both directions are closed. */
 void stream_pump(struct stream *stream);
 
-/* Call it when @n bytes have left a stream's send queue. It subtracts them from the total of all
+/* Call it when @n bytes have left the queue of @stream. It subtracts them from the total of all
  * send queues, and schedules the `drained` callback of blocked streams that have room again. */
-void stream_count_dequeued(size_t n);
+void stream_count_dequeued(const struct stream *stream, size_t n);
 
 /*
  * Call it when stream.deadline has passed. Returns true if the caller must ignore that deadline,

@@ -9,6 +9,9 @@
  * - The peer does not read: STALL_CHECKS checks of a write find no progress.
  * In each case conn_fail notifies the owners of streams, and the turn ends by sending what the
  * socket takes at once (a go-away where one is due) and closing the handles.
+ *
+ * A relayed connection has no check for stalled writes, because its carrier shows progress only in
+ * large steps. The keepalive detects a dead circuit.
  */
 #include <assert.h>
 #include <errno.h>
@@ -43,7 +46,7 @@ void conn_lost(struct conn *conn, int r)
 	if (r == UV_EOF)
 		err_set(&why, -ECONNRESET, "the peer closed the connection");
 	else
-		err_sys(&why, r, "socket error");
+		err_sys(&why, r, "%s", conn->is_relayed ? "the circuit has ended" : "socket error");
 	if (conn->phase != CONN_OPEN)
 		err_wrap(&why, why.code, "%s", phases[conn->phase]);
 	conn_fail(conn, &why);
@@ -61,12 +64,34 @@ void conn_wake(struct conn *conn)
 
 static void on_written(uv_write_t *request, int status);
 
+static void send_to_carrier(struct conn *conn)
+{
+	struct buf out = BUF_INIT(0);
+	int r;
+
+	if (!conn->carrier || stream_queued(conn->carrier) > 0)
+		return;
+	r = layers_out(conn, &out, NULL);
+	if (r == 0 && out.len > 0) {
+		r = stream_write(conn->carrier, out.data, out.len);
+		conn->bytes_out += out.len;
+		conn_wake(conn); /* Streams may have refilled the queue of yamux. */
+	}
+	buf_deinit(&out);
+	if (r < 0)
+		conn_lost(conn, r);
+}
+
 static void send_pending(struct conn *conn)
 {
 	struct err e = { 0 };
 	uv_buf_t buffer;
 	int r;
 
+	if (conn->is_relayed) {
+		send_to_carrier(conn);
+		return;
+	}
 	if (conn->writing || conn->phase == CONN_CONNECTING)
 		return;
 	assert(conn->sending.len == 0);
@@ -144,6 +169,10 @@ static void send_last_frames(struct conn *conn)
 {
 	uv_buf_t buffer;
 
+	if (conn->yamux && conn->is_relayed) {
+		send_to_carrier(conn);
+		return;
+	}
 	if (!conn->yamux || conn->writing || layers_out(conn, &conn->sending, NULL) < 0)
 		return;
 	buffer = uv_buf_init((char *)conn->sending.data, (unsigned)conn->sending.len);
@@ -160,7 +189,7 @@ void conn_end_turn(struct conn *conn)
 		send_pending(conn);
 	if (conn->phase != CONN_CLOSING) {
 		conn_set_timer(conn);
-	} else if (!uv_is_closing((uv_handle_t *)&conn->tcp)) {
+	} else if (conn->is_relayed || !uv_is_closing((uv_handle_t *)&conn->tcp)) {
 		send_last_frames(conn);
 		conn_close_handles(conn);
 	}
@@ -216,4 +245,53 @@ static void on_read(uv_stream_t *tcp, ssize_t n, const uv_buf_t *buffer)
 int conn_read(struct conn *conn)
 {
 	return uv_read_start((uv_stream_t *)&conn->tcp, on_alloc, on_read);
+}
+
+/* ---- events of a carrier, which occur in a turn of another connection ---- */
+
+static void on_carrier_data(void *arg, struct stream *carrier, const uint8_t *data, size_t n)
+{
+	struct conn *conn = arg;
+	struct buf copy = BUF_INIT(0); /* The layers decrypt in place. */
+	struct err e = { 0 };
+
+	if (conn->phase == CONN_CLOSING)
+		return;
+	conn->bytes_in += n;
+	if (buf_append(&copy, data, n) < 0)
+		conn_lost(conn, -ENOMEM);
+	else if (layers_in(conn, copy.data, n, &e) < 0)
+		conn_fail(conn, &e);
+	buf_deinit(&copy);
+	conn_wake(conn);
+}
+
+static void on_carrier_eof(void *arg, struct stream *carrier)
+{
+	conn_lost(arg, UV_EOF);
+}
+
+static void on_carrier_drained(void *arg, struct stream *carrier)
+{
+	conn_wake(arg);
+}
+
+static void on_carrier_ended(void *arg, struct stream *carrier, int why)
+{
+	struct conn *conn = arg;
+
+	conn->carrier = NULL;
+	conn_lost(conn, why);
+}
+
+void conn_read_carrier(struct conn *conn, const uint8_t *early, size_t n_early)
+{
+	static const struct stream_ops ops = { .data = on_carrier_data,
+					       .eof = on_carrier_eof,
+					       .drained = on_carrier_drained,
+					       .ended = on_carrier_ended };
+
+	stream_make_bulk(conn->carrier, &ops, conn);
+	if (n_early > 0)
+		on_carrier_data(conn, conn->carrier, early, n_early);
 }

@@ -35,7 +35,7 @@ static void connection_stream_detach(struct stream *stream)
 	list_del(&stream->refused);
 	list_del(&stream->loaded);
 	dialogue_free(stream);
-	stream_count_dequeued(fifo_len(&stream->queue));
+	stream_count_dequeued(stream, fifo_len(&stream->queue));
 	fifo_clear(&stream->tokens);
 	fifo_clear(&stream->queue);
 }
@@ -179,6 +179,11 @@ void stream_unhold(struct stream *stream)
 	yamux_consumed(stream->muxed, stream->n_held);
 	stream->n_held = 0;
 	conn_wake(stream->conn);
+}
+
+bool stream_has_eof(const struct stream *stream)
+{
+	return stream->got_eof;
 }
 
 void stream_widen(struct stream *stream, uint32_t window)

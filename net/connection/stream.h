@@ -44,6 +44,9 @@
  * longer short. Memory is short while less than 2 MiB of STREAM_QUEUE_TOTAL_MAX are free.
  */
 #define STREAM_STUCK_MS 30000
+/* Maximum bytes in the send queues of all bulk streams (stream_make_bulk) of the process. To make
+ * room, the bulk streams that have sent nothing for the longest time end with -ETIMEDOUT. */
+#define STREAM_BULK_TOTAL_MAX (32u << 20)
 
 struct conn;
 struct stream;
@@ -63,6 +66,7 @@ struct stream_ops {
 	 * - At least half of this stream's send queue is free.
 	 * - The send queues of all streams together are at least 2 MiB below
 	 *   STREAM_QUEUE_TOTAL_MAX.
+	 * For a bulk stream, it is called when bytes had to wait and the send queue is empty again.
 	 * `drained` is never called from within stream_write. It may be NULL. */
 	void (*drained)(void *arg, struct stream *stream);
 	/*
@@ -109,6 +113,24 @@ int stream_accept(struct stream *stream, const struct stream_protocol *offers, s
 /* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`
  * callback. */
 void stream_own(struct stream *stream, const struct stream_ops *ops, void *arg);
+
+/*
+ * Gives @stream to a new owner, and makes it a "bulk" stream: one that carries another connection.
+ * The timeout of stream_end_within and the pause of stream_hold end, and `drained` follows.
+ *
+ * A bulk stream counts towards neither STREAM_QUEUE_TOTAL_MAX nor YAMUX_BUFFERED_MAX, so it cannot
+ * starve other streams. stream_write never returns -EAGAIN for it. Instead, the owner pauses its
+ * source while stream_queued is above 0, and continues in the `drained` callback. A failed write
+ * may have sent some bytes, so the owner must then give up the stream.
+ */
+void stream_make_bulk(struct stream *stream, const struct stream_ops *ops, void *arg);
+
+/* Adapts the bytes in flight on the bulk stream @stream to the speed of the line (flight.h). This
+ * takes effect once both sides have called it. */
+void stream_pace(struct stream *stream);
+
+/* Returns true if the peer has finished sending. */
+bool stream_has_eof(const struct stream *stream);
 
 /* Copies all @n bytes to the send queue, or none of them. Returns 0, -EAGAIN if the queue is full
  * (the `drained` callback follows), -EFBIG if @n exceeds STREAM_QUEUE_MAX, -EPIPE after

@@ -196,7 +196,7 @@ static int handle_data(struct yamux *yamux, const struct yamux_frame *frame)
 		yamux_stream_got_reset(stream, YAMUX_RESET_NONE);
 	else if (frame->length > 0 && stream->got_fin)
 		yamux_stream_refuse(stream, YAMUX_RESET_PROTOCOL);
-	else if (frame->length > YAMUX_BUFFERED_MAX - yamux->buffered)
+	else if (!stream->is_bulk && frame->length > YAMUX_BUFFERED_MAX - yamux->buffered)
 		yamux_stream_refuse(stream, YAMUX_RESET_LIMIT);
 	else if (frame->length == 0)
 		end_frame(yamux, yamux->payload_fin);
@@ -209,7 +209,7 @@ static void add_send_credit(struct yamux_stream *stream, uint32_t n)
 
 	if (__builtin_add_overflow(stream->send_credit, n, &stream->send_credit)) {
 		yamux_stream_refuse(stream, YAMUX_RESET_PROTOCOL);
-	} else if (n > 0 && stream->short_credit && !stream->sent_fin) {
+	} else if (n > 0 && (stream->short_credit || stream->is_bulk) && !stream->sent_fin) {
 		stream->short_credit = false;
 		yamux->ev.writable(yamux->ev.arg, stream);
 	}
@@ -283,7 +283,7 @@ static int handle_payload(struct yamux *yamux, const uint8_t *data, uint32_t n)
 	yamux->payload_left -= n;
 	if (stream) {
 		stream->unconsumed += n;
-		yamux->buffered += n;
+		yamux->buffered += stream->is_bulk ? 0 : n;
 		yamux->ev.data(yamux->ev.arg, stream, data, n);
 	}
 	if (yamux->payload_left == 0)

@@ -134,6 +134,13 @@ void yamux_consumed(struct yamux_stream *stream, size_t n);
  * and grants the difference to the peer at once. A window never shrinks. */
 void yamux_widen(struct yamux_stream *stream, uint32_t window);
 
+/* Exempts the stream from YAMUX_BUFFERED_MAX, so that the caller must limit the number of such
+ * streams. @credit_at replaces YAMUX_CREDIT_AT, and `writable` reports every new credit. */
+void yamux_make_bulk(struct yamux_stream *stream, uint32_t credit_at);
+
+/* Returns the number of bytes that flow control still allows the stream to send. */
+uint32_t yamux_credit(const struct yamux_stream *stream);
+
 /* Half-closes the stream by queueing a FIN. The stream still receives data. */
 void yamux_shut(struct yamux_stream *stream);
 

@@ -33,6 +33,8 @@ struct yamux_stream {
 	/* Bytes that were reported to yamux_consumed, but not yet granted to the peer as new
 	 * credit. */
 	uint32_t consumed;
+	uint32_t credit_at; /* The value of @consumed at which the credit is granted. */
+	bool is_bulk;       /* True after yamux_make_bulk. */
 	bool got_fin, sent_fin;
 	/* True if the stream has ended: it was reset, or both sides have sent FIN. Frames with its
 	 * ID are then ignored. */
@@ -52,7 +54,7 @@ struct yamux {
 	struct hash_table by_id; /* The streams that have not ended, by their ID. */
 	/* The number of unreleased streams, and how many of them the peer has opened. */
 	size_t n_streams, n_inbound;
-	size_t buffered; /* The received but unconsumed bytes of all streams. */
+	size_t buffered; /* The received but unconsumed bytes of all streams except bulk ones. */
 
 	uint8_t head[YAMUX_HEADER]; /* The header of the frame that is being received. */
 	size_t n_head;              /* The number of bytes in @head. */

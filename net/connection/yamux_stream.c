@@ -28,6 +28,7 @@ struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id)
 	stream->window = YAMUX_WINDOW;
 	stream->send_credit = YAMUX_WINDOW;
 	stream->recv_credit = YAMUX_WINDOW;
+	stream->credit_at = YAMUX_CREDIT_AT;
 	list_init(&stream->waiting);
 	list_add_tail(&yamux->streams, &stream->all);
 	/* A peer can choose IDs that collide, but only YAMUX_INBOUND_MAX of them. */
@@ -50,7 +51,7 @@ static void yamux_stream_forget(struct yamux_stream *stream)
 
 static void drop_unconsumed(struct yamux_stream *stream)
 {
-	stream->yamux->buffered -= stream->unconsumed;
+	stream->yamux->buffered -= stream->is_bulk ? 0 : stream->unconsumed;
 	stream->unconsumed = 0;
 }
 
@@ -139,9 +140,9 @@ void yamux_consumed(struct yamux_stream *stream, size_t n)
 		n = stream->unconsumed;
 	}
 	stream->unconsumed -= (uint32_t)n;
-	stream->yamux->buffered -= n;
+	stream->yamux->buffered -= stream->is_bulk ? 0 : n;
 	stream->consumed += (uint32_t)n;
-	if (stream->consumed < YAMUX_CREDIT_AT || stream->got_fin || stream->gone)
+	if (stream->consumed < stream->credit_at || stream->got_fin || stream->gone)
 		return;
 	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, 0, stream->id, stream->consumed);
 	stream->recv_credit += stream->consumed;
@@ -156,6 +157,19 @@ void yamux_widen(struct yamux_stream *stream, uint32_t window)
 	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, 0, stream->id, window - stream->window);
 	stream->recv_credit += window - stream->window;
 	stream->window = window;
+}
+
+void yamux_make_bulk(struct yamux_stream *stream, uint32_t credit_at)
+{
+	if (!stream->is_bulk)
+		stream->yamux->buffered -= stream->unconsumed;
+	stream->is_bulk = true;
+	stream->credit_at = credit_at;
+}
+
+uint32_t yamux_credit(const struct yamux_stream *stream)
+{
+	return stream->send_credit;
 }
 
 void yamux_shut(struct yamux_stream *stream)

@@ -57,6 +57,7 @@ static void on_timer(uv_timer_t *timer)
 	dial_tick(host, now);
 	identify_tick(host, now);
 	peers_tick(host, now);
+	circuits_tick(host, now);
 	run_periodic_checks(host, now);
 }
 
@@ -127,13 +128,14 @@ static uint64_t yield_ms(const struct host *host, const struct peerid *peer)
 	return memcmp(self->bytes, peer->bytes, n) > 0 ? HOST_YIELD_MS : 0;
 }
 
-/* A peer that could not be dialled so far has a new address, or shows signs of life: ends the
- * backoff. */
-static void end_backoff(struct host *host, struct peer *peer)
+void host_end_backoff(struct host *host, struct peer *peer)
 {
 	uint64_t at = host_now(host) + yield_ms(host, &peer->id);
 
-	if (!peer->kept || peer->dial || peer_link(peer) || peer->next_dial <= at)
+	/* A running dial lacks the new address, so the next one must follow soon. */
+	if (peer_link(peer))
+		peer->backoff = host->backoff_first_ms;
+	if (!peer_needs_dial(peer) || peer->next_dial <= at)
 		return;
 	peer->backoff = host->backoff_first_ms;
 	peer->next_dial = at;
@@ -155,7 +157,7 @@ int host_learn(struct host *host, const struct peerid *peer, const struct multia
 	if (!peer_link(entry))
 		addrbook_disconnected(host->book, peer, host_now(host));
 	if (r == 0 && !known && entry)
-		end_backoff(host, entry);
+		host_end_backoff(host, entry);
 	return r;
 }
 
@@ -244,10 +246,10 @@ void host_keep_mutual(struct host *host, const struct peerid *peer)
 {
 	struct peer *entry = peer_find(host, peer);
 
-	if (entry && entry->kept)
-		end_backoff(host, entry);
-	else
+	if (!entry || !entry->kept)
 		keep_peer(host, peer, yield_ms(host, peer));
+	else if (!peer_link(entry))
+		host_end_backoff(host, entry);
 }
 
 bool host_is_connected(const struct host *host, const struct peerid *peer)
@@ -280,7 +282,7 @@ size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_
 {
 	const struct peer *entry = peer_find(host, peer);
 
-	if (!entry || !peer_link(entry) || entry->seen_len == 0)
+	if (!entry || !peer_direct_link(entry) || entry->seen_len == 0)
 		return 0;
 	memcpy(ret, entry->seen_ip, entry->seen_len);
 	return entry->seen_len;
@@ -293,7 +295,7 @@ bool host_is_reached(const struct host *host)
 
 bool host_remote_address(const struct host *host, const struct peerid *peer, struct multiaddr *ret)
 {
-	const struct link *link = peer_link(peer_find(host, peer));
+	const struct link *link = peer_direct_link(peer_find(host, peer));
 
 	if (link)
 		announce_address_of(conn_remote(link->conn), ret);
@@ -302,7 +304,7 @@ bool host_remote_address(const struct host *host, const struct peerid *peer, str
 
 bool host_has_dialled(const struct host *host, const struct peerid *peer)
 {
-	const struct link *link = peer_link(peer_find(host, peer));
+	const struct link *link = peer_direct_link(peer_find(host, peer));
 
 	return link && conn_is_dialer(link->conn);
 }
@@ -358,6 +360,8 @@ void host_counts(const struct host *host, struct host_counts *ret)
 {
 	*ret = host->counts;
 	list_each_entry (const struct link, link, &host->links, item) {
+		if (conn_is_relayed(link->conn))
+			continue;
 		ret->bytes_in += conn_bytes_in(link->conn);
 		ret->bytes_out += conn_bytes_out(link->conn);
 	}

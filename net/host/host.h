@@ -6,7 +6,7 @@
  * Identify is the protocol by which a peer reports its addresses and the protocols that it
  * supports. A peer is "connected" while it has an open connection, and "up" once it has also
  * reported its protocols through identify. A "kept" peer is redialled whenever it is not connected
- * (host_keep).
+ * (host_keep). A connection is "direct", or it is a "circuit" through a relay (net/relay/relay.h).
  *
  * Threads: only the event loop's thread.
  * Ownership: the host owns its listeners, connections and address book. host_close frees the host
@@ -175,6 +175,16 @@ void host_keep_mutual(struct host *host, const struct peerid *peer);
  * yet. */
 bool host_is_connected(const struct host *host, const struct peerid *peer);
 
+/* Returns true if the host has as many direct connections as its limits allow. It then redials no
+ * peers: another connection would only displace one in use, here or at the remote peer. */
+bool host_is_at_limit(const struct host *host);
+
+/* Returns true if a direct connection to @peer is open. */
+bool host_is_direct(const struct host *host, const struct peerid *peer);
+
+/* Returns true if @peer is connected only through a relay, and stores the relay's ID in @ret. */
+bool host_relay_of(const struct host *host, const struct peerid *peer, struct peerid *ret);
+
 /* Returns true if @peer is connected and has reported that it supports @protocol. */
 bool host_speaks(const struct host *host, const struct peerid *peer, const char *protocol);
 
@@ -189,23 +199,23 @@ const char *host_agent(const struct host *host, const struct peerid *peer);
 
 /* Copies to @ret the local peer's public IP address as @peer sees it, such as the address of a NAT
  * router. @peer reports that address through identify. The host uses the report only if it arrives
- * on a connection that the local peer has dialled. Returns the length of the address in bytes, or 0
- * if it is unknown. */
+ * on a direct connection that the local peer has dialled. Returns the length of the address in
+ * bytes, or 0 if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
-/* Stores the remote address of the oldest open connection to @peer in @ret. Returns false if @peer
- * is not connected. */
+/* Stores the remote address of the oldest direct connection to @peer in @ret. Returns false if
+ * there is none. */
 bool host_remote_address(const struct host *host, const struct peerid *peer, struct multiaddr *ret);
 
 /* Returns true if the host has ever accepted a peer's connection from a public IP address. That
  * shows that the host can be reached from the internet. */
 bool host_is_reached(const struct host *host);
 
-/* Returns true if the local peer has dialled the oldest open connection to @peer. Returns false if
- * @peer has dialled it, or is not connected. */
+/* Returns true if the local peer has dialled the oldest direct connection to @peer. Returns false
+ * if @peer has dialled it, or if there is none. */
 bool host_has_dialled(const struct host *host, const struct peerid *peer);
 
-/* Returns true if @peer is connected and its IP address belongs to this machine. */
+/* Returns true if @peer is connected directly and its IP address belongs to this machine. */
 bool host_is_here(const struct host *host, const struct peerid *peer);
 
 /* Returns the number of bytes received on the current connections to @peer. */
@@ -222,10 +232,45 @@ uint64_t host_rtt_ms(const struct host *host, const struct peerid *peer);
 int host_open(struct host *host, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 
+/* ---- circuits, for net/relay/relay.c ---- */
+
+/* The host keeps dialling a peer that has only a circuit. New streams use the best connection: a
+ * direct one, or else the circuit that the peer with the smaller ID has started. Once a better
+ * connection has answered, a circuit stays open for this time, so that its calls can finish. */
+#define HOST_RETIRE_MS 3000
+
+/* The local end of a circuit. The caller owns the struct, which must stay valid until `ended` or
+ * host_close_circuit. */
+struct host_circuit {
+	struct peerid peer; /* The ID that the other end must prove in the handshake. */
+	struct peerid via;  /* The relay. */
+	bool is_dialer;     /* True if the local peer has asked for the circuit. */
+	/* Called whenever the other end has answered an identify request. The peer is then up. */
+	void (*answered)(struct host_circuit *circuit);
+	/* Called when the circuit has ended. conn.h lists the errors. */
+	void (*ended)(struct host_circuit *circuit, const struct err *why);
+	struct conn *conn; /* The host sets this while the circuit has a connection. */
+};
+
+/* Works like host_open with one protocol, but on the newest direct connection, which is the least
+ * likely to be dead. It also checks that connection (conn_check). */
+int host_open_direct(struct host *host, const struct peerid *peer, const char *const *protocol,
+		     const struct stream_ops *ops, void *arg, struct stream **ret);
+
+/* Takes over @stream, and runs a connection inside it. @early has the first @n_early bytes of that
+ * connection. Returns 0, or -errno after ending @stream. No callback runs during the call. */
+int host_add_circuit(struct host *host, struct host_circuit *circuit, struct stream *stream,
+		     const uint8_t *early, size_t n_early);
+
+/* Closes @circuit, which gets no more callbacks. Its streams end during the call. */
+void host_close_circuit(struct host_circuit *circuit);
+
+/* ---- sessions and statistics ---- */
+
 /*
  * A "session" is a period in which this process is known to be the only copy of itself. It begins
- * on the oldest connection, and ends when that connection closes or fails a round trip. After a
- * snapshot of the machine is resumed, the other end has moved on, so the round trip fails.
+ * on the oldest direct connection, and ends when that connection closes or fails a round trip.
+ * After a snapshot of the machine is resumed, the other end has moved on, so the round trip fails.
  *
  * A session that begins without a usable connection proves nothing. It ends as soon as a connection
  * opens or answers. Sessions have increasing numbers from 1 on.
@@ -240,7 +285,7 @@ typedef void (*host_session_done)(void *arg, uint64_t session);
  * still waiting for its round trip, the session ends. */
 void host_session(struct host *host, bool proves, host_session_done done, void *arg);
 
-/* Statistics on connections since the host was created, for health reports. */
+/* Statistics on direct connections since the host was created, for health reports. */
 struct host_counts {
 	/* @accepted counts incoming connections that passed the limits, even if their handshake
 	 * then failed. @dialled counts outgoing attempts to connect, and @dial_failures those that

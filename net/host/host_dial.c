@@ -245,7 +245,7 @@ static void host_dial_step(struct dial *dial, uint64_t now)
 
 	if (!dial->peer || dial->waiting)
 		return;
-	more = !peer_link(dial->peer); /* the peer may have connected to us meanwhile */
+	more = !peer_direct_link(dial->peer); /* the peer may have connected to us meanwhile */
 	while (more && dial->next < dial->targets.n && (dial->n_links == 0 || now >= dial->next_at))
 		try_next(dial);
 	if (more && dial->next < dial->targets.n)

@@ -5,7 +5,7 @@
  * complete, the peer is up and watches are notified. Peers also send changes by themselves (push).
  * Failure cases:
  * - No answer within IDENTIFY_TIMEOUT_MS, or a malformed one: callers of host_connect get -EPROTO,
- *   and the request is repeated after HOST_IDENTIFY_RETRY_MS.
+ *   and the request is repeated after HOST_IDENTIFY_RETRY_MS. A circuit is closed instead.
  * - The connection ends: its requests end with it.
  */
 #include <errno.h>
@@ -33,10 +33,22 @@ struct query {
 
 /* ---- sending ---- */
 
-static size_t put_addresses(const struct host *host, const struct multiaddr *remote,
+/* Returns the narrowest scope that the two peers may share. The peer behind a circuit counts as
+ * another machine, which may be in the same network. */
+static enum reach shared_reach(const struct conn *conn)
+{
+	struct multiaddr remote;
+
+	if (conn_is_relayed(conn))
+		return REACH_NETWORK;
+	announce_address_of(conn_remote(conn), &remote);
+	return reach_of(&remote);
+}
+
+static size_t put_addresses(const struct host *host, const struct conn *conn,
 			    struct identify_bytes *out)
 {
-	bool far = reach_of(remote) != REACH_MACHINE;
+	bool far = shared_reach(conn) != REACH_MACHINE;
 	size_t n = 0;
 
 	for (size_t i = 0; i < host->n_addresses; i++) {
@@ -60,12 +72,14 @@ static int host_write_identify(const struct host *host, const struct conn *conn,
 	int r;
 
 	memcpy(key + 4, host->opt.self->public_key, 32);
-	announce_address_of(conn_remote(conn), &observed);
 	id.public_key = (struct identify_bytes){ key, sizeof(key) };
 	id.agent =
 	    (struct identify_bytes){ (const uint8_t *)host->opt.agent, strlen(host->opt.agent) };
-	id.observed = (struct identify_bytes){ observed.bytes, observed.len };
-	id.n_addrs = put_addresses(host, &observed, addrs);
+	if (!conn_is_relayed(conn)) {
+		announce_address_of(conn_remote(conn), &observed);
+		id.observed = (struct identify_bytes){ observed.bytes, observed.len };
+	}
+	id.n_addrs = put_addresses(host, conn, addrs);
 	for (size_t i = 0; i < host->n_offers; i++) {
 		const char *name = host->offers[i].name;
 
@@ -132,8 +146,13 @@ static void query_free(struct query *query)
 
 /* The request failed. Unless another one is pending, callers of host_connect get the error, and
  * identify is sent again later. */
-static void retry_later(struct host *host, struct peer *peer, const struct err *why)
+static void retry_later(struct link *link, const struct err *why)
 {
+	struct host *host = link->host;
+	struct peer *peer = link->peer;
+
+	if (conn_is_relayed(link->conn))
+		conn_close(link->conn);
 	if (peer->up || peer->asks > 0 || !peer_link(peer))
 		return;
 	peer_finish_waiters(host, peer, -EPROTO, why);
@@ -143,25 +162,24 @@ static void retry_later(struct host *host, struct peer *peer, const struct err *
 
 static void query_fail(struct query *query, const struct err *why)
 {
-	struct host *host = query->link->host;
-	struct peer *peer = query->link->peer;
+	struct link *link = query->link;
 	bool asked = query->asked;
 
 	log_dbg("%s", why->msg);
 	query_free(query);
 	if (asked)
-		retry_later(host, peer, why);
+		retry_later(link, why);
 }
 
 static void learn_addresses(struct host *host, const struct link *link, const struct identify *id)
 {
-	struct multiaddr remote, address;
+	const enum reach shared = shared_reach(link->conn);
+	struct multiaddr address;
 
-	announce_address_of(conn_remote(link->conn), &remote);
 	addrbook_expire_announced(host->book, &link->peer->id, host_now(host));
 	for (size_t i = 0; i < id->n_addrs; i++)
 		if (multiaddr_from_bytes(id->addrs[i].p, id->addrs[i].n, &address, NULL) == 0 &&
-		    reach_is_useful(&address, &remote))
+		    reach_of(&address) != REACH_NOWHERE && reach_of(&address) >= shared)
 			addrbook_add(host->book, &link->peer->id, &address, ADDRBOOK_ANNOUNCED,
 				     host_now(host));
 }
@@ -172,7 +190,7 @@ static void take_observed(const struct link *link, const struct identify *id)
 {
 	struct multiaddr address;
 
-	if (conn_is_dialer(link->conn) &&
+	if (conn_is_dialer(link->conn) && !conn_is_relayed(link->conn) &&
 	    multiaddr_from_bytes(id->observed.p, id->observed.n, &address, NULL) == 0 &&
 	    reach_of(&address) == REACH_WORLD)
 		link->peer->seen_len = multiaddr_ip(&address, link->peer->seen_ip);
@@ -208,6 +226,11 @@ static void apply_identify(struct host *host, const struct link *link, const str
 	peer->agent[n] = '\0';
 	take_observed(link, id);
 	learn_addresses(host, link, id);
+	if (conn_is_relayed(link->conn)) {
+		/* A new circuit or a push means that one of the peers may have moved. */
+		host_end_backoff(host, peer);
+		host_wake(host, peer->next_dial);
+	}
 	peer_identified(host, peer, changed);
 }
 
@@ -226,6 +249,7 @@ static void query_eof(void *arg, struct stream *stream)
 {
 	struct query *query = arg;
 	struct link *link = query->link;
+	const bool asked = query->asked;
 	struct identify id;
 	struct err e = { 0 };
 	int r = identify_finish(&query->reader, &id, &e);
@@ -238,6 +262,8 @@ static void query_eof(void *arg, struct stream *stream)
 	query_free(query);
 	apply_identify(link->host, link, &id);
 	identify_clear(&id);
+	if (asked && conn_is_open(link->conn))
+		circuits_note_answer(link);
 }
 
 static void query_ended(void *arg, struct stream *stream, int why)
@@ -283,7 +309,7 @@ void identify_request(struct link *link)
 	if (query)
 		query_fail(query, &e);
 	else
-		retry_later(link->host, link->peer, &e);
+		retry_later(link, &e);
 }
 
 static size_t count_pushes(const struct host *host, const struct peer *peer)

@@ -3,6 +3,7 @@
  * host_peer.c tracks peers and pending host_connect calls, and host_link.c tracks connections.
  * host_dial.c dials, and host_listen.c accepts connections and collects the local addresses.
  * host_identify.c and host_ping.c serve the host's own protocols, and host_session.c sends pings.
+ * host_circuit.c adds connections through a relay, and closes them when there is a better one.
  *
  * "Identify" is the libp2p protocol by which a peer reports its protocols and addresses: on
  * request, or unasked after a change ("identify push"). A "watch" is a set of callbacks with which
@@ -79,6 +80,17 @@ struct link {
 	/* A round trip has failed on some connection, and this one has not answered since. */
 	bool is_suspect;
 	struct stream *ping; /* The ping that this host has sent, until it is answered; or NULL. */
+	/* The owner of a relayed connection. It is NULL for a direct one, and after
+	 * host_close_circuit. */
+	struct host_circuit *circuit;
+	uint64_t retire_at; /* When a circuit gives way to a better connection, or 0. */
+};
+
+/* The kinds of connections to a peer, from the worst to the best. */
+enum link_rank {
+	RANK_FROM_GREATER, /* A circuit that the peer with the greater ID has started. */
+	RANK_FROM_SMALLER,
+	RANK_DIRECT,
 };
 
 enum session_state {
@@ -120,8 +132,8 @@ struct peer {
 	uint64_t ask_at;
 
 	bool kept; /* True if the peer is redialled whenever it is not connected (host_keep). */
-	/* While a kept peer is not connected, @next_dial is the time of the next dial, and @backoff
-	 * is the delay in ms after the next failure. */
+	/* While a kept or relayed peer has no direct connection, @next_dial is the time of the next
+	 * dial, and @backoff is the delay in ms after the next failure. */
 	uint64_t next_dial, backoff;
 	struct dial *dial;   /* The dial in progress, or NULL. */
 	struct list waiters; /* The host_connect calls that wait for this peer. */
@@ -150,7 +162,7 @@ struct host {
 	size_t n_addresses;
 	struct list links, peers;
 	/* @n_links counts the connections in @links, and @n_upgrading the incoming connections that
-	 * have not completed their handshake. */
+	 * have not completed their handshake. Neither counts circuits. */
 	size_t n_links, n_upgrading;
 	/* @watches lists the registered watches. While they are being notified, @next_watch points
 	 * to the next one to call, so that a callback can safely remove any watch. */
@@ -190,6 +202,10 @@ uint64_t host_now(const struct host *host);
 /* Makes the host's timer fire no later than at the time @ms. */
 void host_wake(struct host *host, uint64_t ms);
 
+/* Cuts the wait for the next dial of @peer short, because it has a new address or shows signs of
+ * life. */
+void host_end_backoff(struct host *host, struct peer *peer);
+
 /* Completes host_close if all connections, listeners, dials and host_connect callbacks have ended:
  * the loop then frees the host. Does nothing otherwise, or before host_close. */
 void host_check_closed(struct host *host);
@@ -207,8 +223,15 @@ int peer_make(struct host *host, const struct peerid *id, struct peer **ret);
  * - the flag peer.kept or peer.held. */
 void peer_free_if_unused(struct host *host, struct peer *peer);
 
-/* Returns the peer's oldest open connection, or NULL if there is none or @peer is NULL. */
+/* Returns the open connection that new streams use: the oldest direct one, or else the newest
+ * circuit of the best rank. Returns NULL if there is none or @peer is NULL. */
 struct link *peer_link(const struct peer *peer);
+
+/* Returns the peer's oldest open direct connection, or NULL if there is none or @peer is NULL. */
+struct link *peer_direct_link(const struct peer *peer);
+
+/* Returns true if @peer is kept or relayed, has no direct connection, and is not being dialled. */
+bool peer_needs_dial(const struct peer *peer);
 
 /* Returns true if the peer's last identify message listed @protocol. */
 bool peer_speaks(const struct peer *peer, const char *protocol);
@@ -219,12 +242,12 @@ bool peer_speaks(const struct peer *peer, const char *protocol);
  * watch has disconnected the peer. */
 void peer_identified(struct host *host, struct peer *peer, bool changed);
 
-/* Handles the end of a connection to @peer. Does nothing if another connection to @peer remains.
- * Otherwise calls the watches' `down` callback if peer.up was true, and may free @peer. */
+/* Handles the end of a connection to @peer. If it was the last one,
+ * calls the watches' `down` callback if peer.up was true, and may free @peer. */
 void peer_lost(struct host *host, struct peer *peer);
 
-/* Schedules the next dial of a peer that must stay connected (host_keep), and doubles the delay for
- * the dial after that. Does nothing for other peers, or if @peer is connected or being dialled. */
+/* Schedules the next dial of @peer if it needs one (peer_needs_dial), and doubles the delay for
+ * the dial after that. */
 void peer_schedule_dial(struct host *host, struct peer *peer);
 
 /* Takes the next step for the pending host_connect calls for @peer:
@@ -241,8 +264,7 @@ int peer_wait(struct host *host, struct peer *peer, host_connect_done done, void
  * describes the error, and may be NULL. The host's timer runs their callbacks later. */
 void peer_finish_waiters(struct host *host, struct peer *peer, int status, const struct err *why);
 
-/* Redials each disconnected peer that must stay connected (host_keep), if the time for its next
- * dial has come. */
+/* Redials each peer that needs it (peer_needs_dial), if the time for its next dial has come. */
 void peers_tick(struct host *host, uint64_t now);
 
 /* Calls the callbacks of the completed host_connect calls. */
@@ -262,6 +284,20 @@ int link_make(struct host *host, struct conn *conn, struct link **ret);
  * that must stay connected (host_keep). The owners of the closed streams get callbacks during the
  * call. */
 void links_trim(struct host *host);
+
+/* ---- host_circuit.c ---- */
+
+/* Returns the rank of @link, which must have a peer. */
+enum link_rank link_rank(const struct link *link);
+
+/* Notes that @link has opened: asks whether the peer's better connections are still alive. */
+void circuits_note_open(struct link *link);
+
+/* Notes that @link has answered an identify request: schedules the end of worse connections. */
+void circuits_note_answer(struct link *link);
+
+/* Closes the circuits whose end is due, unless the better connection has ended meanwhile. */
+void circuits_tick(struct host *host, uint64_t now);
 
 /* ---- host_dial.c ---- */
 

@@ -18,7 +18,7 @@ int link_make(struct host *host, struct conn *conn, struct link **ret)
 	link->conn = conn;
 	list_init(&link->of_peer);
 	list_add_tail(&host->links, &link->item);
-	host->n_links++;
+	host->n_links += !conn_is_relayed(conn);
 	conn_set_arg(conn, link);
 	*ret = link;
 	return 0;
@@ -26,9 +26,15 @@ int link_make(struct host *host, struct conn *conn, struct link **ret)
 
 /* ---- connection limits ---- */
 
+/* Circuits have limits of their own (relay.h). */
+static bool is_counted(const struct link *link)
+{
+	return conn_is_open(link->conn) && !conn_is_relayed(link->conn);
+}
+
 static bool may_trim(const struct host *host, const struct link *link)
 {
-	return link->peer && !link->peer->kept && conn_is_open(link->conn) &&
+	return link->peer && !link->peer->kept && is_counted(link) &&
 	       host_now(host) - conn_opened_ms(link->conn) >= host->opt.grace_ms;
 }
 
@@ -37,7 +43,7 @@ static size_t count_open(const struct host *host)
 	size_t n = 0;
 
 	list_each_entry (struct link, link, &host->links, item)
-		n += conn_is_open(link->conn);
+		n += is_counted(link);
 	return n;
 }
 
@@ -96,11 +102,16 @@ static void on_open(void *arg, struct conn *conn)
 	struct multiaddr remote;
 	int r = assign_peer(host, link);
 
-	if (!conn_is_dialer(conn))
+	if (!conn_is_dialer(conn) && !conn_is_relayed(conn))
 		host->n_upgrading--;
 	if (r < 0) {
 		host->counts.refused++;
 		conn_close(conn);
+		return;
+	}
+	if (conn_is_relayed(conn)) {
+		identify_request(link);
+		circuits_note_open(link);
 		return;
 	}
 	if (link->peer->kept)
@@ -146,17 +157,25 @@ static void host_link_end(struct link *link, const struct err *why)
 {
 	struct host *host = link->host;
 	struct peer *peer = link->peer;
+	struct host_circuit *circuit = link->circuit;
+	const bool is_direct = !conn_is_relayed(link->conn);
 
-	log_end(link->conn, why);
-	if (conn_opened_ms(link->conn) == 0)
+	if (is_direct)
+		log_end(link->conn, why);
+	if (is_direct && conn_opened_ms(link->conn) == 0)
 		count_failure(host, link->conn, why);
+	if (circuit) {
+		circuit->conn = NULL;
+		link->circuit = NULL;
+		circuit->ended(circuit, why);
+	}
 	if (link->dial)
 		dial_lost(link->dial, link, why);
 	list_del(&link->item);
 	list_del(&link->of_peer);
 	session_note_end(link);
 	free(link);
-	host->n_links--;
+	host->n_links -= is_direct;
 	if (!peer)
 		return;
 	peer->n_links--;
@@ -168,8 +187,10 @@ static void host_link_on_closed(void *arg, struct conn *conn, const struct err *
 	struct host *host = arg;
 	struct link *link = conn_arg(conn);
 
-	host->counts.bytes_in += conn_bytes_in(conn);
-	host->counts.bytes_out += conn_bytes_out(conn);
+	if (!conn_is_relayed(conn)) {
+		host->counts.bytes_in += conn_bytes_in(conn);
+		host->counts.bytes_out += conn_bytes_out(conn);
+	}
 	host->n_conns--;
 	if (link)
 		host_link_end(link, why);

@@ -68,12 +68,26 @@ void peer_free_if_unused(struct host *host, struct peer *peer)
 
 struct link *peer_link(const struct peer *peer)
 {
+	struct link *best = NULL;
+
 	if (!peer)
 		return NULL;
-	list_each_entry (struct link, link, &peer->links, of_peer)
-		if (conn_is_open(link->conn))
+	list_each_entry (struct link, link, &peer->links, of_peer) {
+		if (!conn_is_open(link->conn))
+			continue;
+		if (!conn_is_relayed(link->conn))
 			return link;
-	return NULL;
+		if (!best || link_rank(link) >= link_rank(best))
+			best = link;
+	}
+	return best;
+}
+
+struct link *peer_direct_link(const struct peer *peer)
+{
+	struct link *link = peer_link(peer);
+
+	return link && !conn_is_relayed(link->conn) ? link : NULL;
 }
 
 bool peer_speaks(const struct peer *peer, const char *protocol)
@@ -137,13 +151,17 @@ void peer_lost(struct host *host, struct peer *peer)
 {
 	struct err why = { 0 };
 
-	if (peer->n_links > 0)
+	if (peer->n_links > 0) {
+		if (peer_link(peer))
+			peer_schedule_dial(host, peer);
 		return;
+	}
 	addrbook_disconnected(host->book, &peer->id, host_now(host));
 	buf_deinit(&peer->protocols);
 	peer->agent[0] = '\0';
 	if (peer->up) {
 		peer->up = false;
+		peer->backoff = host->backoff_first_ms; /* It grows while a peer is relayed. */
 		notify_watches(host, peer, PEER_DOWN);
 	}
 	if (!peer->dial) {
@@ -156,9 +174,14 @@ void peer_lost(struct host *host, struct peer *peer)
 
 /* ---- kept peers ---- */
 
+bool peer_needs_dial(const struct peer *peer)
+{
+	return (peer->kept || peer_link(peer)) && !peer->dial && !peer_direct_link(peer);
+}
+
 void peer_schedule_dial(struct host *host, struct peer *peer)
 {
-	if (!peer->kept || peer_link(peer) || peer->dial || host->closing)
+	if (!peer_needs_dial(peer) || host->closing)
 		return;
 	/* 75% to 125% of the delay, so that peers that failed together are not dialled together */
 	peer->next_dial = host_now(host) + peer->backoff * 3 / 4 +
@@ -168,9 +191,7 @@ void peer_schedule_dial(struct host *host, struct peer *peer)
 	host_wake(host, peer->next_dial);
 }
 
-/* True if there are as many connections as the limits allow: another one would only displace one in
- * use, here or at the remote peer. */
-static bool is_at_limit(const struct host *host)
+bool host_is_at_limit(const struct host *host)
 {
 	size_t most = HOST_CONNECTIONS_MAX - HOST_UPGRADING_MAX;
 
@@ -182,9 +203,9 @@ static bool is_at_limit(const struct host *host)
 void peers_tick(struct host *host, uint64_t now)
 {
 	list_each_entry (struct peer, peer, &host->peers, item) {
-		if (!peer->kept || peer->dial || peer_link(peer))
+		if (!peer_needs_dial(peer))
 			continue;
-		if (peer->next_dial <= now && is_at_limit(host))
+		if (peer->next_dial <= now && host_is_at_limit(host))
 			peer->next_dial = now + HOST_CHECK_MS;
 		if (peer->next_dial <= now)
 			dial_start(host, peer);

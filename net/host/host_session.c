@@ -6,9 +6,10 @@
 #include "net/connection/yamux.h"
 #include "net/host/host_internal.h"
 
+/* A circuit never carries the session, because its round trip can take too long. */
 static bool is_open(const struct link *link)
 {
-	return link->peer && conn_is_open(link->conn);
+	return link->peer && conn_is_open(link->conn) && !conn_is_relayed(link->conn);
 }
 
 /* Returns the oldest open connection that is not suspect, or NULL. */

@@ -30,6 +30,7 @@ net/host: net/connection
 net/gossip: net/connection net/host
 net/bitswap: net/connection net/host
 net/rpc: net/connection net/host
+net/relay: net/connection net/host
 net/discovery: net/host
 cluster/journal:
 cluster/context: cluster/journal
