@@ -5,6 +5,7 @@
 #include "cluster/events.h"
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/links.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/members.h"
@@ -177,6 +178,13 @@ static void on_holes_changed(void *arg)
 	verdicts_note_holes(arg);
 }
 
+static enum choice choice_of(void *arg, const struct pin *pin)
+{
+	const struct cluster *cluster = arg;
+
+	return choices_of_pin(cluster, &cluster->opt.self, pin);
+}
+
 struct tracker_events events_of_tracker(struct cluster *cluster)
 {
 	return (struct tracker_events){ .changed = on_status,
@@ -189,6 +197,7 @@ struct tracker_events events_of_tracker(struct cluster *cluster)
 					.is_private = is_private,
 					.ask_for_blocks = ask_for_blocks,
 					.holes_changed = on_holes_changed,
+					.choice_of = choice_of,
 					.arg = cluster };
 }
 
@@ -277,8 +286,20 @@ static int add_to_ping(void *arg, json_t *ping)
 	if (r == 0)
 		r = privacy_add_to_ping(cluster, ping);
 	if (r == 0)
+		r = choices_add_to_ping(cluster, ping);
+	if (r == 0)
 		r = spot_check_add_to_ping(cluster, ping);
 	return r < 0 ? r : links_add_to_ping(cluster, ping);
+}
+
+static void on_pinged(void *arg)
+{
+	choices_publish(arg);
+}
+
+static void on_choices(void *arg, const struct metric *metric, bool is_ping)
+{
+	choices_learn(arg, metric, is_ping);
 }
 
 static void on_gone(void *arg, const struct peerid *peer)
@@ -294,6 +315,8 @@ struct members_events events_of_members(struct cluster *cluster)
 					.id = on_id,
 					.ping = on_ping,
 					.add_to_ping = add_to_ping,
+					.pinged = on_pinged,
+					.choices = on_choices,
 					.gone = on_gone,
 					.arg = cluster };
 }

@@ -277,7 +277,7 @@ int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 	int r;
 
 	if (replies)
-		replies_of_holders(replies, pin, false, &others);
+		replies_of_holders(cluster, replies, pin, false, &others);
 	*ret_statuses = others.statuses;
 	if (reason)
 		shown_set_reason(reason, failed->peername.n ? failed->peername.p : "",
@@ -331,6 +331,23 @@ int cluster_copy_on(const struct cluster *cluster, const struct store_txn *txn,
 	return r;
 }
 
+/* Returns how many of the @n @peers are holders of @pin. */
+static unsigned count_holders(const struct cluster *cluster, const struct pin *pin,
+			      const struct peerid *peers, size_t n)
+{
+	unsigned holders = 0;
+
+	for (size_t i = 0; i < n; i++)
+		holders += cluster_is_holder(cluster, pin, &peers[i]);
+	return holders;
+}
+
+static void want_at_least(struct cluster_copies *copies, unsigned n)
+{
+	if (copies->wanted < n)
+		copies->wanted = n;
+}
+
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret)
@@ -345,7 +362,8 @@ int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 	if (own_state < 0)
 		return own_state;
 	if (replies)
-		replies_of_holders(replies, pin, samples_is_recent(row, clock_now_ns()), &others);
+		replies_of_holders(cluster, replies, pin, samples_is_recent(row, clock_now_ns()),
+				   &others);
 	memcpy(ret->by_state, others.copies, sizeof(ret->by_state));
 	ret->by_state[own_state] += own;
 	if (pin->type != PIN_TYPE_DATA)
@@ -354,6 +372,10 @@ int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 	ret->present = copy_sum(ret->by_state);
 	if (pin->n_allocations > 0)
 		ret->wanted = pin->n_allocations > min ? (unsigned)pin->n_allocations : min;
+	if (others.n_additional > 0)
+		want_at_least(ret,
+			      others.n_additional + count_holders(cluster, pin, pin->allocations,
+								  pin->n_allocations));
 	ret->too_few = ret->present < (min > 0 ? min : ret->wanted) || ret->present == 0;
 	return 0;
 }
@@ -363,22 +385,25 @@ int cluster_folder_copies(struct cluster *cluster, const struct store_txn *txn,
 			  const struct pin_row *row, const struct pin *pin,
 			  struct cluster_replies *replies, struct cluster_copies *ret)
 {
-	struct buf down = BUF_INIT(0);
+	struct buf up = BUF_INIT(0), down = BUF_INIT(0);
 	const struct peerid *peers;
-	unsigned holders;
 	const int r = cluster_copies(cluster, txn, row, pin, replies, ret);
 
 	if (r < 0)
 		return r;
-	/* The replies can still include a peer that has just gone down, so no sum is taken. */
-	holders = (unsigned)seen_holders(cluster, NULL, &down) +
-		  cluster_is_holder(cluster, pin, &cluster->opt.self);
-	if (pin->replication_max < 0 && ret->wanted < holders)
-		ret->wanted = holders;
+	seen_holders(cluster, pin, &up, &down);
 	peers = (const void *)down.data;
 	for (size_t i = 0; i < down.len / sizeof(*peers); i++)
 		ret->wanted +=
 		    (int)ret->wanted < pin->replication_max && !pin_is_for(pin, &peers[i]);
+	/* The replies can still include a peer that has just gone down, so no sum is taken. */
+	if (pin->type == PIN_TYPE_DATA || pin->replication_max < 0)
+		want_at_least(ret,
+			      cluster_is_holder(cluster, pin, &cluster->opt.self) +
+				  count_holders(cluster, pin, (const void *)up.data,
+						up.len / sizeof(*peers)) +
+				  count_holders(cluster, pin, peers, down.len / sizeof(*peers)));
+	buf_deinit(&up);
 	buf_deinit(&down);
 	return 0;
 }

@@ -52,11 +52,12 @@ struct safe {
 
 /* ---- the statuses of a version ---- */
 
-/* Returns whether the pin is meant for all peers, but no peer that holds copies has reported a
- * status. This peer then holds no copies either. */
-static bool lacks_holders(const struct pin *pin, uint32_t statuses)
+/* Returns whether the pin is meant for all peers or is allocated to this one, but no holder has
+ * reported a status. This peer then declines the pin. */
+static bool lacks_holders(const struct cluster *cluster, const struct pin *pin, uint32_t statuses)
 {
-	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
+	return pin_is_for(pin, &cluster->opt.self) &&
+	       (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
 }
 
 /* Returns whether this peer holds @pin, and is about to compare its pins with a running Kubo, as
@@ -138,7 +139,7 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 			 "waiting for the Kubo of a holder to confirm its copy");
 	if (r == 0 && cluster_is_holder(folders->cluster, &pin, &folders->cluster->opt.self))
 		r = is_freshly_pinned(folders->cluster, txn, row.serial);
-	if (r == 0 && may_keep && replies && lacks_holders(&pin, statuses)) {
+	if (r == 0 && may_keep && replies && lacks_holders(folders->cluster, &pin, statuses)) {
 		reason[0] = '\0';
 		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
 		r = r == 1 ? SAFE_IF_INTACT : r;

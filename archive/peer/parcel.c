@@ -181,7 +181,7 @@ static bool has_room(const struct parcel *parcel, uint64_t bytes)
 		return true;
 	return room->disk_free >= room_floor(room) + bytes &&
 	       (parcel->is_repair ||
-		cluster_holds_no_copies(cluster, &cluster_options(cluster)->self));
+		cluster_declines_all(cluster, &cluster_options(cluster)->self));
 }
 
 int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, size_t n,

@@ -83,6 +83,8 @@ int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struc
 	if (r < 0)
 		return r;
 	r = pinset_read(txn, cid, ret, NULL);
+	if (r == 0 && ret->name.n > 0)
+		r = pin_copy_text(ret, &ret->name, ret->name.p, ret->name.n);
 	store_read_end(txn);
 	return r;
 }

@@ -89,6 +89,7 @@ struct cluster {
 
 	/* The state of each feature. Each struct is private to the module that defines it. */
 	struct balance *balance;
+	struct choices *choices;
 	struct complete *complete;
 	struct dismissals *dismissals;
 	struct expiry *expiry;
@@ -108,6 +109,7 @@ struct cluster {
 	 * pins/change.c remembers recently unpinned parts here, and restores them when the editor
 	 * creates the file again. */
 	struct removed_parts *removed_parts;
+	struct renames *renames;
 	struct repairs *repairs;
 	struct repins *repins;
 	struct seen *seen;
@@ -146,7 +148,7 @@ bool cluster_is_participant(const struct cluster *cluster, const struct peerid *
 size_t cluster_known_others(const struct cluster *cluster);
 
 /* Reads the pin of @cid into @ret. The caller must first initialise @ret with pin_init. Do not use
- * the strings in @ret, such as the pin's name: they point into a transaction that has ended when
+ * the strings in @ret, except the pin's name: they point into a transaction that has ended when
  * the function returns. Any thread may call it. Returns 0, -ENOENT if the CID is not pinned, or
  * another -errno. */
 int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struct pin *ret);

@@ -164,6 +164,9 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_BALANCE:
 		free(rq->balance.command);
 		break;
+	case CLUSTER_CHOOSE:
+		free(rq->choose.changes);
+		break;
 	case CLUSTER_RELEASE:
 		free(rq->release.cid_text);
 		break;

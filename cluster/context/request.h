@@ -178,6 +178,7 @@ struct cluster_request {
 		struct maintenance_args maintenance;
 		struct balance_args balance;
 		struct dismiss_args dismiss;
+		struct choose_args choose;
 		struct release_args release;
 		struct errors_result errors;
 		struct statuses_args statuses;

@@ -14,6 +14,7 @@
 #include "types/problem.h"
 
 struct burst_snapshot;
+struct named_choice;
 
 /* The operation of a request. "The answer" is the JSON text in cluster_request.answer. */
 enum cluster_verb {
@@ -56,6 +57,8 @@ enum cluster_verb {
 	CLUSTER_BALANCE,
 	/* Ends the report of a problem that is about the past. */
 	CLUSTER_DISMISS,
+	/* Changes which folders this peer holds (members/choices.h). */
+	CLUSTER_CHOOSE,
 	/* After a pin was reallocated to other peers, this peer normally keeps its copy until they
 	 * have the content. This verb unpins that copy from Kubo without waiting for them. */
 	CLUSTER_RELEASE,
@@ -153,6 +156,12 @@ struct maintenance_args {
 struct dismiss_args {
 	enum problem_kind kind;
 	struct problem_period period;
+};
+
+/* The arguments of CLUSTER_CHOOSE. */
+struct choose_args {
+	struct named_choice *changes;
+	size_t n;
 };
 
 /* The arguments of CLUSTER_BALANCE. */

@@ -50,7 +50,7 @@ struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 		return confirms_add(all, &pin->cid, pin->allocations, pin->n_allocations,
 				    pin->replication_min);
 	if (pin_is_for_all(pin))
-		seen_holders(cluster, &up, NULL);
+		seen_holders(cluster, pin, &up, NULL);
 	if (up.len > 0)
 		question = confirms_add(all, &pin->cid, (const void *)up.data,
 					up.len / sizeof(struct peerid), 1);

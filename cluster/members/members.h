@@ -29,6 +29,8 @@
 
 /* The pubsub topic on which peers publish their metrics. */
 #define MEMBERS_TOPIC "monitor.metrics"
+/* The name of the metric with the choices of a peer (choices.h). The monitor does not store it. */
+#define MEMBERS_CHOICES "choices"
 /* Maximum number of tracked peers, counting members and other connected peers. */
 #define MEMBERS_MAX 512
 /* Interval between two ID requests to one member. */
@@ -79,6 +81,11 @@ struct members_events {
 	/* Lets other modules add their fields to @ping, the JSON object that this peer is about to
 	 * publish. Returns 0 or a negative errno. */
 	int (*add_to_ping)(void *arg, json_t *ping);
+	/* Reports that this peer has published its ping. */
+	void (*pinged)(void *arg);
+	/* Reports the latest ping of any other peer, even an expired one, or else any of its
+	 * metrics MEMBERS_CHOICES. */
+	void (*choices)(void *arg, const struct metric *metric, bool is_ping);
 	void *arg;
 };
 

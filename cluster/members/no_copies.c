@@ -1,6 +1,7 @@
 #include "cluster/members/no_copies.h"
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/marks.h"
 #include "types/pin.h"
 
@@ -11,15 +12,46 @@ bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *me
 		   : marks_has(cluster->monitor, MARK_ON_DEMAND, member);
 }
 
+enum standing cluster_standing(const struct cluster *cluster, const struct peerid *member)
+{
+	if (marks_has(cluster->monitor, MARK_DECOMMISSIONED, member))
+		return STANDING_OUT_OF_SERVICE;
+	return cluster_is_on_demand(cluster, member) ? STANDING_ON_DEMAND : STANDING_HOLDER;
+}
+
 bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member)
 {
-	return cluster_is_on_demand(cluster, member) ||
-	       marks_has(cluster->monitor, MARK_DECOMMISSIONED, member);
+	return cluster_standing(cluster, member) != STANDING_HOLDER;
+}
+
+bool cluster_declines_all(const struct cluster *cluster, const struct peerid *member)
+{
+	return choice_declines(choices_has(cluster, member, CHOICE_YES) ? CHOICE_YES : CHOICE_AUTO,
+			       cluster_standing(cluster, member));
+}
+
+bool cluster_is_on_demand_for(const struct cluster *cluster, const struct pin *pin,
+			      const struct peerid *member)
+{
+	const enum choice choice = choices_of_pin(cluster, member, pin);
+
+	return choice == CHOICE_AUTO ? cluster_is_on_demand(cluster, member) : choice == CHOICE_NO;
+}
+
+bool cluster_declines(const struct cluster *cluster, const struct pin *pin,
+		      const struct peerid *member)
+{
+	return choice_declines(choices_of_pin(cluster, member, pin),
+			       cluster_standing(cluster, member));
 }
 
 bool cluster_is_holder(const struct cluster *cluster, const struct pin *pin,
 		       const struct peerid *member)
 {
-	return pin_is_for_all(pin) ? !cluster_holds_no_copies(cluster, member)
-				   : pin_is_for(pin, member);
+	const enum choice choice = choices_of_pin(cluster, member, pin);
+	/* The standing costs a lock, and makes no difference in the other cases. */
+	const bool matters = choice == CHOICE_YES || pin_is_for_all(pin);
+
+	return choice_holds(choice, matters ? cluster_standing(cluster, member) : STANDING_HOLDER,
+			    pin, member);
 }

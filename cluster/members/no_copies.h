@@ -1,6 +1,5 @@
 /*
- * Identifies the members that are not supposed to hold copies of pinned content. There are two
- * kinds:
+ * Says which members are to hold a copy of a pin. Two kinds of member normally hold none:
  * - members that fetch content only on demand (the setting fuse.on_demand);
  * - members that a user has taken out of service through peers/remove.
  *
@@ -15,12 +14,15 @@
  * only until the peers that are now supposed to store the pin have pinned the content
  * (replicas/handover.c).
  *
+ * A choice (choices.h) overrides fuse.on_demand for the pins of one name, in either direction.
+ *
  * The module has no state. Any thread may call it.
  */
 #pragma once
 
 #include <stdbool.h>
 
+#include "types/choice_set.h"
 #include "types/peerid.h"
 
 struct cluster;
@@ -33,6 +35,23 @@ bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *me
 /* Returns whether @member fetches content only on demand, or was taken out of service. */
 bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member);
 
-/* Returns whether @member should hold a copy of @pin, whether or not it has the content yet. */
+/* Returns the standing of @member. A scan of many pins asks once, and then uses choice_holds. */
+enum standing cluster_standing(const struct cluster *cluster, const struct peerid *member);
+
+/* Returns whether @member declines every pin: it holds no copies, and no `yes` overrides that. */
+bool cluster_declines_all(const struct cluster *cluster, const struct peerid *member);
+
+/* Returns whether @member fetches the content of @pin only on demand: its choice is `no`, or it has
+ * fuse.on_demand and its choice is not `yes`. */
+bool cluster_is_on_demand_for(const struct cluster *cluster, const struct pin *pin,
+			      const struct peerid *member);
+
+/* Returns whether @member fetches the content of @pin only on demand, or was taken out of service.
+ * It is then to get no allocation of @pin, and to give away the one that it has. */
+bool cluster_declines(const struct cluster *cluster, const struct pin *pin,
+		      const struct peerid *member);
+
+/* Returns whether @member should hold a copy of @pin, whether or not it has the content yet.
+ * choice_holds has the rule. The caller must not hold the lock of the monitor. */
 bool cluster_is_holder(const struct cluster *cluster, const struct pin *pin,
 		       const struct peerid *member);

@@ -309,8 +309,8 @@ int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer)
 	return time_s;
 }
 
-static size_t list_members(struct cluster *cluster, bool only_holders, struct buf *up,
-			   struct buf *down)
+static size_t list_members(struct cluster *cluster, bool only_holders, const struct pin *pin,
+			   struct buf *up, struct buf *down)
 {
 	const int64_t now_s = clock_now_s();
 	struct buf copy = BUF_INIT(0);
@@ -327,7 +327,8 @@ static size_t list_members(struct cluster *cluster, bool only_holders, struct bu
 
 		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(cluster, peer) ||
 		    seen_is_removed(cluster, peer) ||
-		    (only_holders && cluster_holds_no_copies(cluster, peer)))
+		    (only_holders && (pin ? cluster_declines(cluster, pin, peer)
+					  : cluster_declines_all(cluster, peer))))
 			continue;
 		members++;
 		to = seen_is_up(cluster, peer) ? up : down;
@@ -340,10 +341,11 @@ static size_t list_members(struct cluster *cluster, bool only_holders, struct bu
 
 size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down)
 {
-	return list_members(cluster, false, up, down);
+	return list_members(cluster, false, NULL, up, down);
 }
 
-size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down)
+size_t seen_holders(struct cluster *cluster, const struct pin *pin, struct buf *up,
+		    struct buf *down)
 {
-	return list_members(cluster, true, up, down);
+	return list_members(cluster, true, pin, up, down);
 }

@@ -19,6 +19,7 @@
 #include "util/buf.h"
 
 struct cluster;
+struct pin;
 
 /* A peer stops counting as a member after this many days without a ping. */
 #define SEEN_DAYS 30
@@ -33,10 +34,11 @@ int seen_read(const char *data_folder, struct buf *out);
  * Either buffer may be NULL. */
 size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
 
-/* Counts and lists the other members like seen_members, but leaves out those that hold no copies of
- * content (no_copies.h). An example is a member that fetches content only on demand (the setting
- * fuse.on_demand). */
-size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down);
+/* Counts and lists the other members like seen_members, but leaves out those that decline @pin
+ * (no_copies.h), such as a member that fetches content only on demand. With a @pin of NULL, it
+ * leaves out those that decline every pin. */
+size_t seen_holders(struct cluster *cluster, const struct pin *pin, struct buf *up,
+		    struct buf *down);
 
 /* Returns whether this peer has ever seen another member, in this run or an earlier one. Unlike
  * seen_members, it also counts peers that have never sent a ping. In raft mode, it is enough that a

@@ -3,6 +3,8 @@
 #include <errno.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/members/supply.h"
 #include "cluster/members/survey.h"
@@ -177,7 +179,8 @@ static int merge_answer(struct merge *merge, const struct survey_peer *member)
 		return 0;
 	merge->bulletins->rest_until_ms += (int64_t)reply.bulletin.len / BYTES_PER_REST_MS;
 	r = buf_append(&merge->bulletins->digests, &reply.bulletin_digest, sizeof(uint64_t));
-	if (r == 0 && !reply.is_on_demand)
+	if (r == 0 && (!reply.is_on_demand ||
+		       choices_has(merge->bulletins->cluster, &member->peer, CHOICE_YES)))
 		r = buf_append(&merge->holders, &member->peer, sizeof(member->peer));
 	while (r >= 0 && bulletin_next_copy(&reply.bulletin, &copy))
 		r = merge_copy(merge, &copy);
@@ -195,8 +198,7 @@ static bool are_holders_silent(const struct merge *merge, const struct store_txn
 	pin_init(&pin);
 	are_silent = damaged_read_remote_pin(txn, cid, &pin);
 	for (size_t i = 0; are_silent && i < merge->holders.len / sizeof(*holders); i++)
-		are_silent = pin.n_allocations > 0 &&
-			     !peerid_is_among(pin.allocations, pin.n_allocations, &holders[i]);
+		are_silent = !cluster_is_holder(merge->bulletins->cluster, &pin, &holders[i]);
 	pin_deinit(&pin);
 	return are_silent;
 }

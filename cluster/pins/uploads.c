@@ -345,7 +345,7 @@ static int copy_peers(const struct cluster *cluster, const struct candidates_vie
 	*ret = peers;
 	*ret_n = 0;
 	for (size_t i = 0; i < n; i++)
-		if (pinning_has_copies(pin) || !cluster_holds_no_copies(cluster, &from[i]))
+		if (pinning_has_copies(pin) || !cluster_declines(cluster, pin, &from[i]))
 			peers[(*ret_n)++] = from[i];
 	return 0;
 }

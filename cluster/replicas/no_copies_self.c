@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
@@ -70,7 +71,8 @@ void no_copies_problems(struct cluster *cluster, struct problems *problems)
 	struct store_info info;
 
 	if (!cluster->opt.on_demand || cluster->opt.offline ||
-	    seen_holders(cluster, NULL, NULL) > 0 || is_meeting_members(cluster) ||
+	    choices_has(cluster, &cluster->opt.self, CHOICE_YES) ||
+	    seen_holders(cluster, NULL, NULL, NULL) > 0 || is_meeting_members(cluster) ||
 	    store_info_read(cluster->opt.store, &info) < 0 || info.by_status[STATUS_REMOTE] == 0)
 		return;
 	problems_add(problems, PROBLEM_NO_HOLDER);
@@ -80,6 +82,6 @@ void no_copies_tick(struct cluster *cluster)
 {
 	marks_set(cluster, MARK_ON_DEMAND, &cluster->opt.self, cluster->opt.on_demand);
 	if (cluster->tracker)
-		tracker_set_no_copies(cluster->tracker,
-				      cluster_holds_no_copies(cluster, &cluster->opt.self));
+		tracker_set_standing(cluster->tracker,
+				     cluster_standing(cluster, &cluster->opt.self));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/choices.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/spool.h"
@@ -31,7 +32,8 @@ struct reply_peer {
 	struct multiaddr *addresses;
 	size_t n_addresses;
 	char error[256]; /* Why the call to the peer has failed, or "". */
-	bool named, dropped, no_copies, has_facts;
+	bool named, dropped, has_facts;
+	enum standing standing;
 	struct holder_facts facts;
 };
 
@@ -144,12 +146,13 @@ void replies_drop(struct cluster_replies *replies, const struct peerid *peer)
 		entry->dropped = true;
 }
 
-void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer)
+void replies_set_standing(struct cluster_replies *replies, const struct peerid *peer,
+			  enum standing standing)
 {
 	struct reply_peer *entry = replies_peer(replies, peer);
 
 	if (entry)
-		entry->no_copies = true;
+		entry->standing = standing;
 }
 
 void replies_set_facts(struct cluster_replies *replies, const struct peerid *peer,
@@ -446,18 +449,20 @@ enum copy_state replies_judge(struct cluster_replies *replies, const struct peer
 	return state;
 }
 
-void replies_of_holders(struct cluster_replies *replies, const struct pin *pin, bool is_recent,
-			struct replies_holders *ret)
+void replies_of_holders(const struct cluster *cluster, struct cluster_replies *replies,
+			const struct pin *pin, bool is_recent, struct replies_holders *ret)
 {
 	*ret = (struct replies_holders){ 0 };
 	replies_find(replies, &pin->cid);
 	for (size_t i = 0; i < replies->n_peers; i++) {
+		const struct reply_peer *peer = &replies->peers[i];
+		const enum choice choice = choices_of_pin(cluster, &peer->id, pin);
 		struct rpc_pin_info info;
 
-		if (replies->peers[i].dropped || !pin_is_for(pin, &replies->peers[i].id) ||
-		    (replies->peers[i].no_copies && pin_is_for_all(pin)))
+		if (peer->dropped || !choice_holds(choice, peer->standing, pin, &peer->id))
 			continue;
 		ret->n++;
+		ret->n_additional += choice == CHOICE_YES && !pin_is_for(pin, &peer->id);
 		if (i == replies->self)
 			continue;
 		ret->copies[judge(replies, i, is_recent, &info)]++;

@@ -9,6 +9,7 @@
 
 #include "cluster/members/copy_rule.h"
 #include "cluster/rpc/query.h"
+#include "types/choice_set.h"
 #include "types/rpc_types.h"
 
 #define REPLIES_MAX (UINT32_C(1) << 24) /* Maximum number of rows, which take half a GiB. */
@@ -45,10 +46,9 @@ void replies_fail(struct cluster_replies *replies, const struct peerid *peer, co
 /* Omits @peer from all results, because it does not trust this peer and has refused the call. */
 void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
 
-/* Records that @peer stores no content, because it has the setting fuse.on_demand, or because a
- * user has written its name or ID to peers/remove. @peer is then not expected to have a copy of
- * pins that are replicated to all peers. */
-void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
+/* Records the @standing of @peer, which is STANDING_HOLDER at first. */
+void replies_set_standing(struct cluster_replies *replies, const struct peerid *peer,
+			  enum standing standing);
 
 /* Records the @facts about @peer from a spot check, or about this peer. A copy is presumed only on
  * a peer with such facts. */
@@ -79,12 +79,13 @@ struct replies_holders {
 	 * else the first one with any status but `pinned`. If no reply qualifies, failed.error is
 	 * empty. */
 	struct rpc_pin_info failed;
+	unsigned n_additional; /* So many of the @n holders have chosen it without an allocation. */
 };
 
 /* Summarises in *ret what the holders of @pin have reported about it. @is_recent is passed to
  * copy_judge. */
-void replies_of_holders(struct cluster_replies *replies, const struct pin *pin, bool is_recent,
-			struct replies_holders *ret);
+void replies_of_holders(const struct cluster *cluster, struct cluster_replies *replies,
+			const struct pin *pin, bool is_recent, struct replies_holders *ret);
 
 /* Judges the copy of @cid on the other holder @peer, and sets *ret to its progress. */
 enum copy_state replies_judge(struct cluster_replies *replies, const struct peerid *peer,

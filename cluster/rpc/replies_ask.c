@@ -326,13 +326,13 @@ static bool add_name(void *arg, const struct metric *metric)
 	return true;
 }
 
-static void note_no_copies(struct status_query *query)
+static void note_standings(struct status_query *query)
 {
 	const struct peerid *peers = (const void *)query->peers.data;
 
 	for (size_t i = 0; i < query->peers.len / sizeof(*peers); i++)
-		if (cluster_holds_no_copies(query->rq->cluster, &peers[i]))
-			replies_no_copies(query->replies, &peers[i]);
+		replies_set_standing(query->replies, &peers[i],
+				     cluster_standing(query->rq->cluster, &peers[i]));
 }
 
 void replies_ask_start(struct cluster_request *rq)
@@ -364,7 +364,7 @@ void replies_ask_start(struct cluster_request *rq)
 		finish(query, r);
 		return;
 	}
-	note_no_copies(query);
+	note_standings(query);
 	if (cluster->monitor)
 		monitor_each(cluster->monitor, MONITOR_PING, clock_now_ns(), add_name, query);
 	if (query->wanted.n_cids > 0) {

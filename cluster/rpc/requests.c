@@ -139,7 +139,7 @@ static const char *member_error(const struct cluster_request *rq, const struct s
 
 	if (member->end == SURVEY_FAILED)
 		return cluster_away_until(rq->cluster, &member->peer) ||
-			       cluster_holds_no_copies(rq->cluster, &member->peer)
+			       cluster_declines_all(rq->cluster, &member->peer)
 			   ? NULL
 			   : member->error;
 	if (rq->verb != CLUSTER_MISSING || !spot_check_facts(rq->cluster, &member->peer, &facts))
@@ -223,7 +223,23 @@ static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
 	request_end(rq, r);
 }
 
-/* Retries the pin here, and adds the other peers to which it is allocated to the call. */
+/* Adds the members that have chosen to hold @pin, but have no allocation. */
+static int add_additional_holders(struct cluster *cluster, const struct pin *pin, struct buf *out)
+{
+	struct buf members = BUF_INIT(0);
+	const struct peerid *peers;
+	int r = 0;
+
+	ask_add_members(cluster, &members);
+	peers = (const void *)members.data;
+	for (size_t i = 0; r == 0 && i < members.len / sizeof(*peers); i++)
+		if (!pin_is_for(pin, &peers[i]) && cluster_is_holder(cluster, pin, &peers[i]))
+			r = buf_append(out, &peers[i], sizeof(*peers));
+	buf_deinit(&members);
+	return r;
+}
+
+/* Retries the pin here, and adds its other holders to the call. */
 static int recover_here(struct cluster_request *rq, struct survey_call *call)
 {
 	const struct cid *cid = &rq->recover.cid;
@@ -239,6 +255,8 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 		r = err_set(&rq->error, -EROFS, "this peer is offline and does not use Kubo");
 	if (r == 0 && pin.replication_min == -1)
 		ask_add_members(cluster, &call->peers);
+	else if (r == 0)
+		r = add_additional_holders(cluster, &pin, &call->peers);
 	for (size_t i = 0; r == 0 && pin.replication_min != -1 && i < pin.n_allocations; i++)
 		if (!peerid_equal(&pin.allocations[i], &cluster->opt.self))
 			r = buf_append(&call->peers, &pin.allocations[i], sizeof(struct peerid));

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/members/choices.h"
 #include "util/buf.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -24,6 +25,7 @@ static const struct kind {
 };
 
 struct search {
+	const struct cluster *cluster;
 	const struct store_txn *txn;
 	int64_t now_ns;
 	struct buf rows; /* struct pin_row: the candidates, the last change first */
@@ -114,8 +116,8 @@ static size_t offer(struct search *search, const struct kind *kind, size_t first
 		struct sampled_member *member = &search->members[i];
 
 		if (__builtin_popcountll(member->held >> first) == kind->per_member ||
-		    !pin_is_for(pin, &member->id) ||
-		    (member->holds_no_copies && pin_is_for_all(pin)))
+		    !choice_holds(choices_of_pin(search->cluster, &member->id, pin),
+				  member->standing, pin, &member->id))
 			continue;
 		member->held |= UINT64_C(1) << search->samples->n;
 		n_taken++;
@@ -165,10 +167,12 @@ static int choose_kind(struct search *search, const struct kind *kind)
 	return 0;
 }
 
-int samples_choose(const struct store_txn *txn, const uint64_t *changed, size_t n_changed,
-		   struct sampled_member *members, size_t n_members, struct samples *ret)
+int samples_choose(const struct cluster *cluster, const struct store_txn *txn,
+		   const uint64_t *changed, size_t n_changed, struct sampled_member *members,
+		   size_t n_members, struct samples *ret)
 {
-	struct search search = { .txn = txn,
+	struct search search = { .cluster = cluster,
+				 .txn = txn,
 				 .now_ns = clock_now_ns(),
 				 .is_partial = store_info(txn)->pins > NEWEST_ROWS,
 				 .members = members,
@@ -186,9 +190,13 @@ int samples_choose(const struct store_txn *txn, const uint64_t *changed, size_t 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(kinds); i++)
 		r = choose_kind(&search, &kinds[i]);
 	for (size_t i = 0; i < n_members; i++) {
+		const enum choice best =
+		    choices_has(cluster, &members[i].id, CHOICE_YES) ? CHOICE_YES : CHOICE_AUTO;
+
 		members[i].asked |= members[i].held;
 		members[i].may_hold_pins =
-		    members[i].held != 0 || (search.is_partial && !members[i].holds_no_copies);
+		    members[i].held != 0 ||
+		    (search.is_partial && !choice_declines(best, members[i].standing));
 	}
 	pin_deinit(&search.pin);
 	buf_deinit(&search.rows);

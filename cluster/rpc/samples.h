@@ -11,13 +11,16 @@
 #pragma once
 
 #include "store/pinset.h"
+#include "types/choice_set.h"
+
+struct cluster;
 
 #define SAMPLES_MAX 48
 
 /* A member for which samples are wanted. */
 struct sampled_member {
 	struct peerid id;
-	bool holds_no_copies; /* Pins for all peers are not for this member. */
+	enum standing standing;
 
 	/* The results. Bit i stands for the sample i. */
 	uint64_t asked;     /* the samples about which to ask the member */
@@ -39,5 +42,6 @@ bool samples_is_recent(const struct pin_row *row, int64_t now_ns);
 
 /* Fills @ret, and the zeroed results of the @n_members @members. @changed has @n_changed serials of
  * pins that have changed lately, which need not exist. Returns 0 or -errno. */
-int samples_choose(const struct store_txn *txn, const uint64_t *changed, size_t n_changed,
-		   struct sampled_member *members, size_t n_members, struct samples *ret);
+int samples_choose(const struct cluster *cluster, const struct store_txn *txn,
+		   const uint64_t *changed, size_t n_changed, struct sampled_member *members,
+		   size_t n_members, struct samples *ret);

@@ -287,10 +287,9 @@ static int choose_samples(struct spot_check *check)
 		return r;
 	for (size_t i = 0; i < check->found.n; i++) {
 		check->members[i].id = found[i].peer;
-		check->members[i].holds_no_copies =
-		    cluster_holds_no_copies(cluster, &found[i].peer);
+		check->members[i].standing = cluster_standing(cluster, &found[i].peer);
 	}
-	r = samples_choose(txn, check->changed,
+	r = samples_choose(cluster, txn, check->changed,
 			   check->n_changes < CHANGED_MAX ? check->n_changes : CHANGED_MAX,
 			   check->members, check->found.n, &check->samples);
 	store_read_end(txn);

@@ -577,8 +577,7 @@ static void start_pinning(struct op *op)
 		return;
 	}
 	/* pin/add fetches missing blocks even with offline=true, so only a walk can stay local. */
-	op->is_local = admission == ADMIT_LOCAL ||
-		       (op->kind == OP_HANDOVER && atomic_load(&op->tracker->no_copies));
+	op->is_local = admission == ADMIT_LOCAL || op->is_declined;
 	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid) ||
 		op->was_listed ||
 		(op->holes.passing != PASSES_NONE && partial_may_copy(op->tracker));

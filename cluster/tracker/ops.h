@@ -178,6 +178,7 @@ struct op {
 	bool is_retry;        /* The stored status is pin_error, and stays so during the attempt. */
 	/* The copy that an OP_HANDOVER checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
+	bool is_declined; /* An OP_HANDOVER checks a pin for which pin_state_is_declined is true. */
 	/* For OP_UNPIN: the CID is in the pinset again, and its pin is to be queued after the
 	 * unpin. This happens if a direct pin replaces a recursive one, or if the CID is pinned
 	 * again while the unpin runs. */

@@ -86,14 +86,26 @@ int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid)
 
 /* ---- what is required of Kubo ---- */
 
+static enum choice choice_of(const struct tracker *tracker, const struct pin *pin)
+{
+	const struct tracker_events *events = &tracker->opt.events;
+
+	return events->choice_of ? events->choice_of(events->arg, pin) : CHOICE_AUTO;
+}
+
+bool pin_state_is_declined(const struct tracker *tracker, const struct pin *pin)
+{
+	return choice_declines(choice_of(tracker, pin), atomic_load(&tracker->standing));
+}
+
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin)
 {
 	if (pinset_decode(row, pin, NULL) < 0)
 		return WANT_NOTHING;
 	if (pin->type == PIN_TYPE_META)
 		return WANT_SHARDED;
-	if (pin_is_for_all(pin) ? atomic_load(&tracker->no_copies)
-				: !pin_is_for(pin, &tracker->opt.self))
+	if (!choice_holds(choice_of(tracker, pin), atomic_load(&tracker->standing), pin,
+			  &tracker->opt.self))
 		return WANT_REMOTE;
 	return pin->max_depth == PIN_DEPTH_DIRECT ? WANT_DIRECT : WANT_RECURSIVE;
 }

@@ -4,7 +4,7 @@
  *   1. If Kubo is available, pins in error and failed unpins are queued again, but not after a
  *      change of the pinset, since members can change it all the time. With unpin_disable, unpins
  *      of CIDs that were pinned again are dropped instead.
- *   2. After a start, and when this peer begins or ceases to hold copies, pins for all peers are
+ *   2. After a start, and when the standing or the choices of this peer have changed, pins are
  *      queued if their state does not fit that. Then queued pins that require nothing of Kubo
  *      become remote or sharded.
  *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
@@ -589,6 +589,15 @@ static void begin(struct round *round)
 	round->epoch = current_epoch(round->tracker);
 }
 
+/* Without choices, only one of the two adapting steps can find a pin. */
+static bool must_adapt(const struct round *round)
+{
+	const bool holds = atomic_load(&round->tracker->standing) == STANDING_HOLDER;
+
+	return round->adapts &&
+	       (round->tracker->has_chosen || holds == (round->step == STEP_WANTED));
+}
+
 /* Skips the steps that do not apply, and starts the next piece of work or ends the round. */
 static void advance(struct round *round)
 {
@@ -600,11 +609,9 @@ static void advance(struct round *round)
 		go_to(round, STEP_END);
 	if (round->step < STEP_UNWANTED && !round->tracker->monitor.known.up)
 		go_to(round, STEP_UNWANTED);
-	if (round->step == STEP_UNWANTED &&
-	    !(round->adapts && atomic_load(&round->tracker->no_copies)))
+	if (round->step == STEP_UNWANTED && !must_adapt(round))
 		go_to(round, STEP_WANTED);
-	if (round->step == STEP_WANTED &&
-	    !(round->adapts && !atomic_load(&round->tracker->no_copies)))
+	if (round->step == STEP_WANTED && !must_adapt(round))
 		go_to(round, STEP_CLASSIFY);
 	if (round->step > STEP_CLASSIFY && !round->tracker->monitor.known.up)
 		go_to(round, STEP_END);

@@ -27,7 +27,7 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	/* The next round also adapts the stored states to the setting tracker.no_copies.
+	/* The next round also adapts the stored states to the standing and the choices.
 	 * round_adapt_next sets this flag, and explains the adaptation. */
 	bool next_adapts;
 	/* A handover copy is content that Kubo still pins after its pin has moved to other peers.
@@ -68,10 +68,9 @@ void round_defer(struct tracker *tracker);
  * spending much of its time on rounds. */
 void round_start_deferred(struct tracker *tracker);
 
-/* Makes the next round adapt the stored states to tracker.no_copies, which is true if this peer is
- * to hold no copies of content. The round queues each pin whose state contradicts that setting. For
- * example, a pin for all peers must change from `pinned` to `remote` when no_copies is turned
- * on. */
+/* Makes the next round adapt the stored states to this peer's standing and choices. The round
+ * queues each pin whose state contradicts them. For example, a pin must change from `pinned` to
+ * `remote` after the choice `no`. */
 void round_adapt_next(struct tracker *tracker);
 
 /* Records the store's @generation of the pinset. A different generation begins a new epoch. */

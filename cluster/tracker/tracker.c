@@ -139,25 +139,36 @@ void tracker_pinset_replaced(struct tracker *tracker)
 				op_cancel(op);
 		store_read_end(txn);
 	}
+	if (tracker->has_chosen) /* A pin keeps its status if an import changes only its name. */
+		round_adapt_next(tracker);
 	round_note_generation(tracker, generation);
 	round_request(tracker);
 	runtime_schedule(tracker);
 }
 
-void tracker_set_no_copies(struct tracker *tracker, bool no_copies)
+static void adapt(struct tracker *tracker)
 {
-	const bool changes = atomic_exchange(&tracker->no_copies, no_copies) != no_copies;
-
-	/* The configuration can have changed since the last run. A round follows the start. */
-	if (changes || !tracker->role_known)
-		round_adapt_next(tracker);
-	tracker->role_known = true;
-	if (!changes)
-		return;
+	round_adapt_next(tracker);
 	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
 		if (op->kind != OP_UNPIN)
 			tracker_pin_put(tracker, op->serial);
 	tracker_round(tracker);
+}
+
+void tracker_set_standing(struct tracker *tracker, enum standing standing)
+{
+	/* The configuration can have changed since the last run. A round follows the start. */
+	if (!tracker->role_known)
+		round_adapt_next(tracker);
+	tracker->role_known = true;
+	if (atomic_exchange(&tracker->standing, standing) != standing)
+		adapt(tracker);
+}
+
+void tracker_note_choices(struct tracker *tracker)
+{
+	tracker->has_chosen = true;
+	adapt(tracker);
 }
 
 /* ---- start and end ---- */
@@ -189,7 +200,8 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	if (!tracker)
 		return err_sys(e, -ENOMEM, "could not start the pin tracker");
 	tracker->opt = *opt;
-	atomic_init(&tracker->no_copies, opt->no_copies);
+	atomic_init(&tracker->standing, opt->standing);
+	tracker->has_chosen = opt->has_chosen;
 	pin_init(&tracker->pin);
 	pthread_mutex_init(&tracker->lock, NULL);
 	store_info_read(opt->store, &info);

@@ -39,7 +39,8 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   hold       a peer holds a copy of each pin that is allocated to it
+ *   hold       a peer holds a copy of each pin that is allocated to it, unless its standing or
+ *              its choice says otherwise (types/choice_set.h)
  *   keep       this peer keeps a CID while Kubo must still pin it, for any reason (keep.h)
  *   rank       the priority of a pin in the queue
  *   handover   describes a copy of a pin that is allocated to other peers. This peer keeps the
@@ -85,6 +86,7 @@
 #include "ipfs/kubo.h"
 #include "store/status.h"
 #include "store/store.h"
+#include "types/choice_set.h"
 #include "types/peerid.h"
 #include "types/problem.h"
 
@@ -152,6 +154,8 @@ struct tracker_events {
 	bool (*ask_for_blocks)(void *arg, struct block_question *question);
 	/* Reports that a partial copy (store/holes.h) is new, has other holes, or is healed. */
 	void (*holes_changed)(void *arg);
+	/* Returns this peer's choice for @pin. Unlike the others, it runs on any thread. */
+	enum choice (*choice_of)(void *arg, const struct pin *pin);
 	void *arg;
 };
 
@@ -165,10 +169,9 @@ struct tracker_options {
 	/* The interval of periodic rounds (0 disables them), and the longest delay of a retry. For
 	 * retries, a value below 1 s, including 0, counts as 1 s. */
 	int64_t pin_recover_interval_ms;
-	struct peerid self; /* The ID of this peer. */
-	/* This peer is to hold no copies of content, for example because of the setting
-	 * fuse.on_demand. tracker_set_no_copies changes the value later. */
-	bool no_copies;
+	struct peerid self;     /* The ID of this peer. */
+	enum standing standing; /* tracker_set_standing changes the value later. */
+	bool has_chosen; /* The stored statuses can stem from choices, or can contradict them. */
 	struct tracker_events events;
 };
 
@@ -199,15 +202,18 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 void tracker_pinset_replaced(struct tracker *tracker);
 
 /*
- * Sets whether this peer is to hold no copies of content. Normally, this peer's Kubo pins each pin
- * that is replicated on all peers. If @no_copies is true, the tracker gives such a pin the status
- * `remote` instead, as if it were allocated only to other peers. If the value changes, the function
- * requests a round, which adapts the stored statuses to the new value.
+ * Sets the standing of this peer. Unless that is STANDING_HOLDER, a pin for all peers normally gets
+ * the status `remote`, as if it were allocated only to other peers. If the value changes, the
+ * function requests a round, which adapts the stored statuses to the new value.
  *
  * The first call of this function makes the next round adapt the statuses even if the value does
- * not change, because the last run of pinfs may have used the other value.
+ * not change, because the last run of pinfs may have used another value.
  */
-void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
+void tracker_set_standing(struct tracker *tracker, enum standing standing);
+
+/* Tells the tracker that tracker_events.choice_of now gives other answers. It cancels the attempts
+ * that contradict them, and requests a round, which adapts the stored statuses. */
+void tracker_note_choices(struct tracker *tracker);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
  * it, and keeps it valid until @done is called. */

@@ -37,9 +37,10 @@
 struct tracker {
 	/* The options, which never change, so that any thread may read them. */
 	struct tracker_options opt;
-	/* True if this peer is set to hold no copies of content (tracker_set_no_copies). Any thread
-	 * may read it. */
-	atomic_bool no_copies;
+	/* See tracker_set_standing. Any thread may read it. */
+	_Atomic enum standing standing;
+	/* tracker_options.has_chosen is set, or tracker_note_choices has been called. */
+	bool has_chosen;
 	/* tracker_close has been called, so no new work starts. */
 	bool closing;
 	/* Protects the fields that other threads read. The header of each part names these
@@ -85,7 +86,7 @@ struct tracker {
 	/* Requests a round every pin_recover_interval. A round compares the whole pinset with the
 	 * pins that Kubo has. */
 	uv_timer_t recover;
-	/* tracker_set_no_copies has set @no_copies at least once. */
+	/* tracker_set_standing has set @standing at least once. */
 	bool role_known;
 	/* The callback that was passed to tracker_close, and its argument. */
 	void (*closed)(void *arg);

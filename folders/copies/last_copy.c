@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/choices.h"
 #include "cluster/members/confirm.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
@@ -248,7 +249,9 @@ static void require_check(const struct cluster *cluster, const struct store_txn 
 	const bool has_counted = checks_get(txn, &note->cid, &record) == 0 &&
 				 (!record.is_doubted || record.checked_ns != 0);
 
-	if (has_counted ? record.is_transient : cluster->opt.on_demand)
+	/* After a choice, even an on-demand peer may have had the version as a holder. */
+	if (has_counted ? record.is_transient
+			: cluster->opt.on_demand && !choices_has_chosen(cluster))
 		return;
 	question->since_ns = clock_now_ns();
 	question->key = hash_short(note->folder, strlen(note->folder));

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cluster/members/confirm.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/tracker/tracker.h"
@@ -38,6 +39,18 @@ struct unshared {
 	struct tracker_batch batch;
 };
 
+/* Returns whether @pin asks for no copy beside that of its author. An author without the allocation
+ * can have chosen an additional copy. */
+static bool is_single(const struct pin *pin)
+{
+	struct version_info version;
+
+	if (pin->replication_max != 1)
+		return false;
+	version_info_read(pin, &version);
+	return !version_is_made(&version) || pin_is_for(pin, &version.author);
+}
+
 /* Reads the pin of @note. Returns -ENOENT unless the pin is a present version, still has the note's
  * name, and may have several copies. */
 static int read_pin(const struct store_txn *txn, const struct note *note, struct pin *ret)
@@ -50,7 +63,7 @@ static int read_pin(const struct store_txn *txn, const struct note *note, struct
 	if (r < 0)
 		return r;
 	name_folder(ret->name.p, ret->name.n, folder);
-	if (version_pin_is_earlier(ret) || ret->replication_max == 1)
+	if (version_pin_is_earlier(ret) || is_single(ret))
 		return -ENOENT;
 	return strcmp(folder, note->folder) == 0 ? 0 : -ENOENT;
 }
@@ -112,9 +125,8 @@ static void on_added(struct tracker_batch *batch, int status)
 	work_end(folders->cluster);
 }
 
-/* Returns whether the version @cid needs a note, and then fills @ret. A version that is not
- * allocated to this peer needs none, because it counts as stored only when another member has it.
- */
+/* Returns whether the version @cid needs a note, and then fills @ret. A version that is only for
+ * other peers needs none, because it counts as stored only when another member has it. */
 static bool needs_note(struct cluster *cluster, const struct cid *cid, struct note *ret)
 {
 	struct store_txn *txn;
@@ -125,7 +137,10 @@ static bool needs_note(struct cluster *cluster, const struct cid *cid, struct no
 		return false;
 	pin_init(&pin);
 	needs = pinset_read(txn, cid, &pin, NULL) == 0 && pin.type == PIN_TYPE_DATA &&
-		pin.replication_max != 1 && pin_is_for(&pin, &cluster->opt.self);
+		!is_single(&pin) &&
+		(pin_is_for(&pin, &cluster->opt.self) ||
+		 cluster_is_holder(cluster, &pin, &cluster->opt.self)) &&
+		seen_holders(cluster, &pin, NULL, NULL) > 0;
 	if (needs) {
 		ret->kind = NOTE_UNSHARED;
 		name_folder(pin.name.p, pin.name.n, ret->folder);
@@ -142,7 +157,7 @@ void unshared_note(struct folders *folders, const struct cid *cid)
 	struct addition *addition;
 
 	seen_tick(cluster); /* a member may have joined within this second */
-	if (!cluster->tracker || seen_holders(cluster, NULL, NULL) == 0)
+	if (!cluster->tracker || seen_holders(cluster, NULL, NULL, NULL) == 0)
 		return;
 	addition = calloc(1, sizeof(*addition));
 	if (!addition || !needs_note(cluster, cid, &addition->note)) {
@@ -242,7 +257,7 @@ static void add_question(struct unshared *unshared, const struct note *note, con
 	struct buf holders = BUF_INIT(0);
 
 	for (size_t i = 0; i < up->len / sizeof(*peers); i++)
-		if (pin_is_for(pin, &peers[i]))
+		if (cluster_is_holder(unshared->folders->cluster, pin, &peers[i]))
 			buf_append(&holders, &peers[i], sizeof(*peers));
 	if (holders.len > 0) {
 		struct confirm *question;
@@ -264,7 +279,6 @@ static void collect(struct unshared *unshared, const struct store_txn *txn,
 		    struct cluster_request **allocate)
 {
 	struct buf up = BUF_INIT(0);
-	const bool is_alone = seen_holders(unshared->folders->cluster, &up, NULL) == 0;
 	struct note note;
 	struct pin pin;
 	int r = 0;
@@ -274,7 +288,10 @@ static void collect(struct unshared *unshared, const struct store_txn *txn,
 		r = notes_next(txn, NOTE_UNSHARED, NULL, &unshared->place, &note);
 		if (r < 0)
 			break;
-		r = is_alone ? -ENOENT : read_pin(txn, &note, &pin);
+		r = read_pin(txn, &note, &pin);
+		buf_reset(&up);
+		if (r == 0 && seen_holders(unshared->folders->cluster, &pin, &up, NULL) == 0)
+			r = -ENOENT;
 		if (r == 0)
 			add_question(unshared, &note, &pin, &up, allocate);
 		else if (r == -ENOENT)
@@ -314,19 +331,38 @@ void unshared_tick(struct folders *folders)
 		on_answered(unshared);
 }
 
+struct taker_search {
+	struct cluster *cluster;
+	struct store_txn *txn;
+};
+
+/* Returns 1 if a member that wants the version @cid is up, and otherwise 0. */
+static int has_taker(void *arg, const char *folder, const struct cid *cid)
+{
+	const struct taker_search *search = arg;
+	struct buf up = BUF_INIT(0);
+	struct pin pin;
+	bool has;
+
+	pin_init(&pin);
+	if (pinset_read(search->txn, cid, &pin, NULL) == 0)
+		seen_holders(search->cluster, &pin, &up, NULL);
+	has = up.len > 0;
+	pin_deinit(&pin);
+	buf_deinit(&up);
+	return has;
+}
+
 bool unshared_are_being_fetched(struct folders *folders)
 {
-	struct buf up = BUF_INIT(0);
-	struct store_txn *txn;
+	struct taker_search search = { .cluster = folders->cluster };
 	bool waits = folders->unshared->adding > 0;
 
-	seen_holders(folders->cluster, &up, NULL);
-	if (!waits && up.len > 0 && store_read(folders->cluster->opt.store, &txn) == 0) {
-		waits = unshared_count(txn) > 0;
-		store_read_end(txn);
+	if (!waits && store_read(folders->cluster->opt.store, &search.txn) == 0) {
+		waits = folders_each_unshared(search.txn, has_taker, &search) > 0;
+		store_read_end(search.txn);
 		unshared_tick(folders);
 	}
-	buf_deinit(&up);
 	return waits;
 }
 

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/choices.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
@@ -620,7 +621,8 @@ void sweep_tick(struct folders *folders)
 	if (!is_pass_due(sweep, &clock))
 		return;
 	*pass = (struct pass){ .searches_all = sweep->search_due,
-			       .holds_copies = !folders->cluster->opt.on_demand,
+			       .holds_copies = !folders->cluster->opt.on_demand ||
+					       choices_has_chosen(folders->cluster),
 			       .serials = pass->serials,
 			       .rules = record_rules_of(folders),
 			       .removed.dismissals = &pass->dismissals,

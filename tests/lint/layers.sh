@@ -76,6 +76,7 @@ cluster/import/batch.h
 cluster/import/import.h
 cluster/journal/journal.h
 cluster/members/copy_rule.h
+cluster/members/choices.h
 cluster/members/link_view.h
 cluster/members/members_json.h
 cluster/members/monitor.h

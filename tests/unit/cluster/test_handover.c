@@ -54,8 +54,10 @@ void gorpc_cancel(struct gorpc_request *r)
 static struct peerid holders[2]; /* the other members that hold copies */
 static size_t n_holders_up;
 
-size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down);
-size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down)
+size_t __wrap_seen_holders(struct cluster *c, const struct pin *pin, struct buf *up,
+			   struct buf *down);
+size_t __wrap_seen_holders(struct cluster *c, const struct pin *pin, struct buf *up,
+			   struct buf *down)
 {
 	assert_int_equal(0, buf_append(up, holders, n_holders_up * sizeof(*holders)));
 	return ARRAY_LEN(holders);
@@ -248,7 +250,7 @@ TEST_WITH(a_member_without_copies_keeps_a_pin_for_all_peers_until_the_holders_ha
 	holders[0] = f->other;
 	holders[1] = third;
 	fix_pinned(f, 1);
-	tracker_set_no_copies(f->t, true);
+	tracker_set_standing(f->t, STANDING_ON_DEMAND);
 	fix_settle(f, 0);
 	pass(f);
 	fix_after(f, 5);
@@ -265,7 +267,7 @@ TEST_WITH(a_member_without_copies_keeps_a_pin_for_all_peers_until_the_holders_ha
 	answer(f, 3, STATUS_PINNED);
 	until_released(f);
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
-	tracker_set_no_copies(f->t, false);
+	tracker_set_standing(f->t, STANDING_HOLDER);
 	fix_settle(f, 0);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 }

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cluster/context/context.h"
 #include "cluster/rpc/replies.h"
 #include "types/hash.h"
 #include "types/pin.h"
@@ -57,11 +58,11 @@ static void only_the_holders_of_a_pin_determine_its_status(void **state)
 	add(r, 4, STATUS_PIN_ERROR, "no space");
 	replies_sort(r);
 	assert_true(cluster_replies_complete(r));
-	replies_of_holders(r, &pin, false, &others);
+	replies_of_holders(&(struct cluster){ 0 }, r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_UNDEFINED, others.statuses);
 	assert_int_equal(0, others.failed.error.n);
 	pin.replication_min = pin.replication_max = -1;
-	replies_of_holders(r, &pin, false, &others);
+	replies_of_holders(&(struct cluster){ 0 }, r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_PIN_ERROR | 1u << STATUS_UNDEFINED,
 			 others.statuses);
 	assert_int_equal(8, others.failed.error.n);
@@ -83,7 +84,7 @@ static void a_member_that_did_not_reply_is_a_cluster_error(void **state)
 	replies_drop(r, &stranger);
 	replies_sort(r);
 	assert_false(cluster_replies_complete(r));
-	replies_of_holders(r, &pin, false, &others);
+	replies_of_holders(&(struct cluster){ 0 }, r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_CLUSTER_ERROR, others.statuses);
 	assert_int_equal(13, others.failed.error.n);
 	assert_memory_equal("not connected", others.failed.error.p, 13);
@@ -105,7 +106,7 @@ static void the_reason_of_a_failure_is_that_of_the_peer_that_failed(void **state
 	add(r, 4, STATUS_PIN_QUEUED, "waiting for Kubo");
 	add(r, 5, STATUS_PIN_ERROR, "not found");
 	replies_sort(r);
-	replies_of_holders(r, &pin, false, &others);
+	replies_of_holders(&(struct cluster){ 0 }, r, &pin, false, &others);
 	assert_int_equal(9, others.failed.error.n);
 	assert_memory_equal("not found", others.failed.error.p, 9);
 	cluster_replies_free(r);
@@ -124,7 +125,7 @@ static void an_omitted_copy_is_presumed_only_after_a_spot_check(void **state)
 	replies_set_facts(r, &cut_off, &(struct holder_facts){ 0 });
 	replies_fail(r, &cut_off, "reset");
 	replies_sort(r);
-	replies_of_holders(r, &pin, false, &others);
+	replies_of_holders(&(struct cluster){ 0 }, r, &pin, false, &others);
 	assert_int_equal(1, others.copies[COPY_PRESUMED]);
 	assert_int_equal(1, others.copies[COPY_ABSENT]);
 	assert_int_equal(2, others.copies[COPY_SILENT]);

@@ -135,7 +135,12 @@ void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char 
 	snprintf(ret, PEER_NAME_MAX, "bob");
 }
 
-bool cluster_holds_no_copies(const struct cluster *c, const struct peerid *member)
+enum standing cluster_standing(const struct cluster *c, const struct peerid *member)
+{
+	return STANDING_HOLDER;
+}
+
+bool cluster_declines_all(const struct cluster *c, const struct peerid *member)
 {
 	return false;
 }

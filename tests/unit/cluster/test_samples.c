@@ -1,5 +1,6 @@
 #include "tests/lib/unit.h"
 
+#include "cluster/context/context.h"
 #include "cluster/rpc/samples.h"
 #include "tests/lib/store_fixture.h"
 #include "util/clock.h"
@@ -62,9 +63,9 @@ static void choose(struct store_fix *fix, uint64_t changed, bool is_carol_on_dem
 
 	for (int i = 0; i < MEMBERS; i++)
 		members[i] = (struct sampled_member){ .id = id_of(i) };
-	members[CAROL].holds_no_copies = is_carol_on_demand;
-	assert_int_equal(0,
-			 samples_choose(txn, &changed, changed != 0, members, MEMBERS, &samples));
+	members[CAROL].standing = is_carol_on_demand ? STANDING_ON_DEMAND : STANDING_HOLDER;
+	assert_int_equal(0, samples_choose(&(struct cluster){ 0 }, txn, &changed, changed != 0,
+					   members, MEMBERS, &samples));
 	store_read_end(txn);
 }
 

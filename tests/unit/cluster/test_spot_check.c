@@ -47,9 +47,9 @@ int64_t cluster_away_until(const struct cluster *cluster, const struct peerid *p
 	return fix.away_until;
 }
 
-bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member)
+enum standing cluster_standing(const struct cluster *cluster, const struct peerid *member)
 {
-	return false;
+	return STANDING_HOLDER;
 }
 
 int survey_start(struct surveys *all, struct survey_call *call, int r)

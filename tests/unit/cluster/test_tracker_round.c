@@ -251,7 +251,7 @@ TEST_WITH(a_late_answer_of_kubo_does_not_bring_back_a_pin_that_this_peer_gave_up
 	serial = fix_pinned(f, 1);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
 	tracker_recover(f->t, &f->pin.cid);
-	tracker_set_no_copies(f->t, true);
+	tracker_set_standing(f->t, STANDING_ON_DEMAND);
 	fix_settle(f, 1);
 	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
 
