@@ -1,10 +1,13 @@
-#include "ipfs/kubo.h"
+#include "ipfs/kubo_swarm.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "ipfs/kubo_call.h"
+#include "types/hash.h"
+#include "types/reach.h"
 #include "util/container.h"
 
 /* --- swarm/connect and swarm/disconnect --- */
@@ -19,13 +22,25 @@ static int connect_value(struct kubo_call *call, json_t *value, struct err *e)
 
 static const struct kubo_call_ops connect_ops = { .value = connect_value };
 
+/* Appends @address to the path as the argument number @i. */
+static void add_address(struct kubo_call *call, size_t i, const struct multiaddr *address)
+{
+	struct buf text = BUF_INIT(0);
+
+	kubo_call_path_raw(call, i == 0 ? "?arg=" : "&arg=");
+	if (multiaddr_format(address, &text) < 0 || buf_terminate(&text) < 0)
+		call->path_broken = true;
+	else
+		kubo_call_path_text(call, (const char *)text.data);
+	buf_deinit(&text);
+}
+
 int kubo_swarm_connect(struct kubo *kubo, const struct multiaddr *addresses, size_t n,
 		       kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	struct kubo_call *call =
 	    kubo_call_new(kubo, sizeof(*call), &connect_ops, "swarm/connect", arg);
 	struct peerid node = { 0 }, peer;
-	struct buf text = BUF_INIT(0);
 
 	if (!call)
 		return -ENOMEM;
@@ -35,14 +50,8 @@ int kubo_swarm_connect(struct kubo *kubo, const struct multiaddr *addresses, siz
 		if (i > 0 &&
 		    (multiaddr_peerid(&addresses[i], &peer) < 0 || !peerid_equal(&peer, &node)))
 			continue;
-		buf_reset(&text);
-		kubo_call_path_raw(call, i == 0 ? "?arg=" : "&arg=");
-		if (multiaddr_format(&addresses[i], &text) < 0 || buf_terminate(&text) < 0)
-			call->path_broken = true;
-		else
-			kubo_call_path_text(call, (const char *)text.data);
+		add_address(call, i, &addresses[i]);
 	}
-	buf_deinit(&text);
 	return kubo_call_start(call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
@@ -65,6 +74,118 @@ int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_don
 {
 	return call_about_node(kubo, &connect_ops, "swarm/disconnect?arg=/p2p/", node,
 			       kubo->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
+}
+
+/* --- probes --- */
+
+/* Kubo dials the addresses for an ID that no node has. Each handshake then fails at its last step,
+ * and the error names the node that has proved its identity there. */
+#define MISMATCH "but remote key matches "
+
+struct probe_call {
+	struct kubo_call call;
+	char wanted[sizeof(MISMATCH) + PEERID_TEXT_MAX];
+};
+
+static void probe_done(struct kubo_call *call, int status, const struct err *e)
+{
+	const char *wanted = container_of(call, struct probe_call, call)->wanted;
+	const struct buf *body = &call->error_body; /* @e has only its beginning. */
+	struct err why = { 0 };
+
+	if (status == -EREMOTEIO && body->len > 0 &&
+	    memmem(body->data, body->len, wanted, strlen(wanted)))
+		call->done(call->arg, 0, NULL);
+	else if (status < 0)
+		call->done(call->arg, status, e);
+	else
+		call->done(call->arg,
+			   err_set(&why, -EBADMSG, "Kubo reports a node that does not exist"),
+			   &why);
+}
+
+static const struct kubo_call_ops probe_ops = { .value = connect_value, .done = probe_done };
+
+int kubo_swarm_probe(struct kubo *kubo, const struct multiaddr *addresses, size_t n,
+		     const struct peerid *node, kubo_done done, void *arg,
+		     struct kubo_call **ret_call)
+{
+	struct probe_call *probe =
+	    kubo_call_new(kubo, sizeof(*probe), &probe_ops, "swarm/connect", arg);
+	uint8_t key[HASH_SHA256_BYTES];
+	struct peerid nobody;
+
+	if (!probe)
+		return -ENOMEM;
+	probe->call.done = done;
+	snprintf(probe->wanted, sizeof(probe->wanted), MISMATCH "%s", peerid_text(node).s);
+	/* Kubo also dials the addresses that it remembers for an ID, so each list has its own. */
+	hash_sha256(key, addresses->bytes, addresses->len);
+	peerid_from_ed25519(key, &nobody);
+	for (size_t i = 0; i < n && i < KUBO_PROBE_MAX; i++) {
+		struct multiaddr address = addresses[i];
+
+		multiaddr_cut_peerid(&address);
+		if (multiaddr_add_peerid(&address, &nobody) < 0)
+			probe->call.path_broken = true;
+		add_address(&probe->call, i, &address);
+	}
+	return kubo_call_start(&probe->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
+/* --- swarm/addrs/listen --- */
+
+struct listener_call {
+	struct kubo_call call;
+	struct multiaddr best;
+	kubo_address_done done;
+};
+
+/* {"Strings":["/ip4/10.0.0.1/tcp/4001","/ip4/127.0.0.1/tcp/4001","/p2p-circuit"]} */
+static int listener_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	struct multiaddr *best = &container_of(call, struct listener_call, call)->best, address;
+	const json_t *text;
+	uint8_t ip[16];
+	size_t i;
+
+	json_array_foreach (json_object_get(value, "Strings"), i, text) {
+		if (!json_is_string(text) ||
+		    multiaddr_parse(json_string_value(text), json_string_length(text), &address,
+				    NULL) < 0 ||
+		    !multiaddr_is_plain_tcp(&address) || multiaddr_ip(&address, ip) == 0 ||
+		    reach_of(&address) == REACH_NOWHERE)
+			continue;
+		if (best->len == 0 || reach_of(&address) < reach_of(best))
+			*best = address;
+	}
+	if (best->len == 0)
+		return err_set(e, -EADDRNOTAVAIL, "Kubo does not listen on a TCP port");
+	call->answered = true;
+	return 0;
+}
+
+static void listener_done(struct kubo_call *call, int status, const struct err *e)
+{
+	const struct listener_call *listener = container_of(call, struct listener_call, call);
+
+	listener->done(call->arg, status, &listener->best, e);
+}
+
+static const struct kubo_call_ops listener_ops = { .value_max = KUBO_VALUE_MAX,
+						   .value = listener_value,
+						   .done = listener_done };
+
+int kubo_swarm_listener(struct kubo *kubo, kubo_address_done done, void *arg,
+			struct kubo_call **ret_call)
+{
+	struct listener_call *listener =
+	    kubo_call_new(kubo, sizeof(*listener), &listener_ops, "swarm/addrs/listen", arg);
+
+	if (!listener)
+		return -ENOMEM;
+	listener->done = done;
+	return kubo_call_start(&listener->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* --- bitswap/ledger --- */

@@ -1,15 +1,16 @@
 /*
  * The state of the watch over the connections to other members and to their Kubo nodes, shared by
- * links.c (the members and the link report), links_kubo.c (the calls to Kubo) and links_stall.c
- * (connections that deliver no content). A link report is the list of missing connections that a
- * peer sends in its pings (heartbeats). Only the loop's thread uses this state. Times are values of
- * clock_mono_ms.
+ * links.c (the members and the link report), links_kubo.c (the calls to Kubo), links_tunnel.c, and
+ * links_stall.c (connections that deliver no content). A link report is the list of missing
+ * connections that a peer sends in its pings (heartbeats). Only the loop's thread uses this state.
+ * Times are values of clock_mono_ms.
  */
 #pragma once
 
 #include "cluster/context/context.h"
 #include "cluster/members/link_report.h"
 #include "cluster/members/links_stall.h"
+#include "cluster/members/links_tunnel.h"
 #include "util/list.h"
 
 /* Maximum number of watched members. To make room for a further member, the module forgets the
@@ -56,6 +57,7 @@ struct member_link {
 	 * dialled again. */
 	bool is_stalled;
 	struct stall_watch stall;
+	struct tunnel_plan tunnel;
 	/* The member's Kubo has started, or changed its address, since the last dial began. */
 	bool has_news;
 	bool is_doubted;    /* the member reports the Kubo connection as missing */
@@ -64,7 +66,7 @@ struct member_link {
 	 * - @called_ms is when this peer last asked its Kubo to dial the member's Kubo, or to test
 	 *   the existing connection to that node. @is_early and @is_doubted each trigger such a
 	 *   test.
-	 * - @again_ms is when the next dial is due. */
+	 * - @again_ms is when the next dial or probe is due. */
 	int64_t called_ms, again_ms;
 	struct link_call *call; /* the running dial or connection test, or NULL */
 };
@@ -96,6 +98,7 @@ struct links {
 	 * changes. */
 	struct buf addresses;
 	struct stall_check check;
+	struct tunnel_service tunnel;
 
 	/* The link report in this peer's last ping, which was sent at @published_ms. */
 	struct link_report published;

@@ -7,13 +7,16 @@
  * (ipfs/boxo#1201). So a connection is "early" if Kubo has it already when it begins to answer. An
  * early connection is closed and dialled again, unless a block has arrived over it. A stalled
  * connection (links_stall.h) is also closed and dialled again.
+ *
+ * Kubo does not dial a node to which it is connected. So while the connection leads through a
+ * tunnel (links_tunnel.h), probes take the place of the dials, with the same pauses.
  */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
 #include "cluster/members/links_internal.h"
-#include "ipfs/kubo.h"
+#include "ipfs/kubo_swarm.h"
 #include "util/clock.h"
 #include "util/pace.h"
 
@@ -28,6 +31,7 @@ struct link_call {
 	struct pending_kubo_call kubo;
 	struct cluster *cluster;
 	struct member_link *link; /* It is NULL after links_cancel. */
+	bool is_probe;
 };
 
 bool links_is_dialled(const struct cluster *cluster, const struct member_link *link)
@@ -149,6 +153,7 @@ static int start_dial(struct link_call *call)
 	struct buf addresses = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
 	int r = -ENOENT;
 
+	links_tunnel_offer(call->cluster, call->link, &addresses);
 	links_candidates(call->link, &addresses);
 	if (addresses.len > 0)
 		r = kubo_swarm_connect(call->cluster->opt.kubo, (const void *)addresses.data,
@@ -158,10 +163,50 @@ static int start_dial(struct link_call *call)
 	return r;
 }
 
-/* Dials the node, or tests or closes the connection to it. */
+static void on_probed(void *arg, int status, const struct err *e)
+{
+	struct link_call *call = arg;
+	struct member_link *link = call->link;
+
+	if (link && status == 0) {
+		link->call = NULL;
+		call->link = NULL;
+		links_tunnel_leave(call->cluster, link);
+		links_call_kubo(call->cluster);
+	}
+	end_call(call);
+}
+
+/* If the node has too many addresses for one probe, they take turns. */
+static int start_probe(struct link_call *call, int64_t now)
+{
+	struct buf addresses = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
+	const struct cluster_options *opt = &call->cluster->opt;
+	struct member_link *link = call->link;
+	const struct multiaddr *all;
+	size_t first, n;
+	int r = -ENOENT;
+
+	call->is_probe = true;
+	link->again_ms = now + link_pause_ms(now - link->tunnel.opened_ms,
+					     opt->kubo_config->connect_swarms_delay_ms);
+	links_candidates(link, &addresses);
+	all = (const void *)addresses.data;
+	n = addresses.len / sizeof(*all);
+	first = link->tunnel.next_address < n ? link->tunnel.next_address : 0;
+	link->tunnel.next_address = first + KUBO_PROBE_MAX;
+	if (n > 0)
+		r = kubo_swarm_probe(opt->kubo, all + first, n - first, &link->node, on_probed,
+				     call, &call->kubo.call);
+	buf_deinit(&addresses);
+	return r;
+}
+
+/* Dials or probes the node, or tests or closes the connection to it. */
 static void start_call(struct cluster *cluster, struct member_link *link, int64_t now)
 {
 	struct link_call *call = calloc(1, sizeof(*call));
+	const bool is_doubted = link->is_doubted;
 	int r;
 
 	links_cancel(link);
@@ -179,8 +224,10 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 		link->is_early = false;
 		r = kubo_has_received(cluster->opt.kubo, &link->node, on_early_checked, call,
 				      &call->kubo.call);
-	} else if (link->is_connected) {
+	} else if (link->is_connected && is_doubted) {
 		r = kubo_ping(cluster->opt.kubo, &link->node, on_tested, call, &call->kubo.call);
+	} else if (link->is_connected) {
+		r = start_probe(call, now);
 	} else {
 		r = start_dial(call);
 	}
@@ -194,16 +241,22 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 	work_begin(cluster);
 }
 
-/* News replace a running dial, which may wait for a timeout at an old address. */
-static bool is_due(const struct member_link *link, int64_t now)
+/* News replace a running dial, which may wait for a timeout at an old address. Any other call
+ * replaces a probe. */
+static bool is_due(const struct cluster *cluster, const struct member_link *link, int64_t now)
 {
+	const bool is_free = !link->call || link->call->is_probe;
+
 	if (link->is_stalled || needs_early_check(link))
-		return !link->call;
+		return is_free;
 	if (link->called_ms > 0 && !links_has_come(link->called_ms + LINK_PAUSE_MIN_MS, now))
 		return false;
-	if (link->is_connected)
-		return link->is_doubted && !link->call;
-	return link->has_news || (!link->call && links_has_come(link->again_ms, now));
+	if (!link->is_connected)
+		return link->has_news || (is_free && links_has_come(link->again_ms, now));
+	if (link->is_doubted)
+		return is_free;
+	return !link->call && cluster->links->calls < RETRIES_MAX &&
+	       links_has_come(link->again_ms, now) && links_tunnel_wants_probe(cluster, link, now);
 }
 
 /* Returns the link that has been due for the longest time and has a place, or NULL. */
@@ -215,7 +268,7 @@ static struct member_link *next_due(const struct cluster *cluster, int64_t now)
 		const bool is_retry = link->failing_ms > 0 && !link->has_news;
 
 		if (cluster->links->calls < (is_retry ? RETRIES_MAX : CALLS_MAX) &&
-		    links_is_dialled(cluster, link) && is_due(link, now) &&
+		    links_is_dialled(cluster, link) && is_due(cluster, link, now) &&
 		    (!next || link->again_ms < next->again_ms))
 			next = link;
 	}

@@ -14,6 +14,7 @@
 #include "cluster/members/privacy_rules.h"
 #include "cluster/members/seen.h"
 #include "ipfs/kubo_disk.h"
+#include "net/host/host.h"
 #include "util/clock.h"
 #include "util/program.h"
 #include "util/timer.h"
@@ -199,6 +200,16 @@ struct hearing {
 	struct buf suspects;
 };
 
+/* A member that needs a relay cannot be dialled, and so its Kubo probably cannot either. The
+ * missing connection then says nothing about an unknown key, and links.h reports the port. */
+static bool is_port_more_likely(const struct hearing *hearing, const struct suspect *suspect)
+{
+	struct peerid relay;
+
+	return !privacy_keys_differ(&hearing->own->key, &suspect->claim.key) &&
+	       host_relay_of(hearing->cluster->host, &suspect->peer, &relay);
+}
+
 static bool hear_ping(void *arg, const struct metric *ping)
 {
 	struct hearing *hearing = arg;
@@ -219,7 +230,8 @@ static bool hear_ping(void *arg, const struct metric *ping)
 	if (hearing->own->kubo_runs && suspect.claim.kubo_runs &&
 	    privacy_keys_may_differ(&hearing->own->key, &suspect.claim.key)) {
 		suspect.connected = links_is_kubo_connected(hearing->cluster, &ping->peer);
-		if (before && !suspect.connected && suspect.claim.mode != PRIVACY_UNDECIDED)
+		if (before && !suspect.connected && suspect.claim.mode != PRIVACY_UNDECIDED &&
+		    !is_port_more_likely(hearing, &suspect))
 			suspect.since_ms = before->since_ms;
 		buf_append(&hearing->suspects, &suspect, sizeof(suspect));
 	}

@@ -11,6 +11,7 @@
 #include "ipfs/http.h"
 #include "ipfs/kubo_block.h"
 #include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_swarm.h"
 #include "ipfs/kubo_version.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
@@ -221,13 +222,19 @@ static void on_bytes(void *arg, int status, uint64_t bytes, const struct err *e)
 	end(arg, status, e);
 }
 
+static void on_listener(void *arg, int status, const struct multiaddr *address, const struct err *e)
+{
+	check(status < 0 || multiaddr_is_plain_tcp(address));
+	end(arg, status, e);
+}
+
 static int start(struct kubo *k, uint8_t call, struct result *r)
 {
 	static const struct cid cid = { .len = 6, .bytes = { 1, 0x55, 0, 2, 'h', 'i' } };
 	static const struct multiaddr address = { .len = 8, .bytes = { 4, 127, 0, 0, 1, 6, 0, 1 } };
 	static const struct peerid node = { .len = 4, .bytes = { 0, 2, 'h', 'i' } };
 
-	switch (call % 17) {
+	switch (call % 19) {
 	case 0:
 		return kubo_id(k, on_id, r, NULL);
 	case 1:
@@ -260,6 +267,10 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 		return kubo_block_pin(k, &cid, "hi", 2, on_done, r, NULL);
 	case 15:
 		return kubo_repo_verify(k, on_done, r, NULL);
+	case 17:
+		return kubo_swarm_probe(k, &address, 1, &node, on_done, r, NULL);
+	case 18:
+		return kubo_swarm_listener(k, on_listener, r, NULL);
 	default:
 		return kubo_bytes_from(k, &node, on_bytes, r, NULL);
 	}

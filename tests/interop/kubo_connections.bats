@@ -109,7 +109,7 @@ reads() {
 	host_behind_nat 4
 	host_behind_nat 5
 	for n in 3 4 5; do
-		member "$n" .
+		member "$n" '.fuse.relay = false'
 	done
 	peers_know 4 3
 	peers_know 5 3
@@ -158,8 +158,8 @@ reads() {
 		port_close "$n" 4001
 	done
 	port_close 6 9096
-	member 6 '.cluster.peername = "my pc,\t2"'
-	member 7 .
+	member 6 '.fuse.relay = false | .cluster.peername = "my pc,\t2"'
+	member 7 '.fuse.relay = false'
 	peers_know 7 6
 	ours_start 6
 	ours_start 7

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ipfs/kubo_swarm.h"
 #include "tests/unit/ipfs/kubo_fixture.h"
 #include "util/container.h"
 
@@ -32,6 +33,66 @@ TEST_WITH(swarm_connect_sends_all_addresses_of_one_node_escaped, fix_setup, fix_
 	wants_ok(&g);
 	wants_request(f, "swarm/connect?arg=%2Fip4%2F127.0.0.1%2Ftcp%2F4001%2Fp2p%2F" PEER_A
 			 "&arg=%2Fip6%2F%3A%3A1%2Ftcp%2F1%2Fp2p%2F" PEER_A);
+}
+
+TEST_WITH(a_probe_succeeds_only_if_the_node_itself_has_answered, fix_setup, fix_teardown)
+{
+	static char body[4096];
+	static const struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 500 },
+		{ FAKE_CHUNK, body },
+		{ FAKE_END },
+	};
+	const char *const ids[] = { PEER_A, PEER_B };
+	struct fix *f = *state;
+	struct multiaddr address;
+	struct peerid node;
+
+	snprintf(body, sizeof(body),
+		 "{\"Message\":\"" PEER_B "%3000s: peer id mismatch: expected X, but remote key "
+		 "matches " PEER_A "\",\"Code\":0,\"Type\":\"error\"}\n",
+		 "other failures");
+	http_fake_route(f->fake, "/api/v0/swarm/connect", steps);
+	fix_open(f);
+	multiaddr_from_tcp((const uint8_t[]){ 127, 0, 0, 1 }, 4, 4001, &address);
+	for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+		struct got g = { .f = f };
+
+		assert_int_equal(peerid_parse(ids[i], strlen(ids[i]), &node, NULL), 0);
+		assert_int_equal(kubo_swarm_probe(f->kubo, &address, 1, &node, got_done, &g, NULL),
+				 0);
+		fix_wait(f, &g.done);
+		assert_int_equal(g.status, i == 0 ? 0 : -EREMOTEIO);
+	}
+}
+
+static void got_listener(void *arg, int status, const struct multiaddr *address,
+			 const struct err *e)
+{
+	static const char loopback[] = "/ip6/::1/tcp/4002";
+	struct multiaddr wanted;
+
+	assert_int_equal(multiaddr_parse(loopback, strlen(loopback), &wanted, NULL), 0);
+	assert_true(multiaddr_equal(address, &wanted));
+	got_done(arg, status, e);
+}
+
+TEST_WITH(the_listener_is_a_plain_tcp_port_and_preferably_on_loopback, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 200 },
+		{ FAKE_CHUNK, "{\"Strings\":[1,\"/ip4/0.0.0.0/tcp/1\",\"/ip4/10.0.0.1/tcp/2\","
+			      "\"/ip4/127.0.0.1/tcp/3/ws\",\"/ip4/127.0.0.1/udp/4/quic-v1\","
+			      "\"/ip6/::1/tcp/4002\",\"/p2p-circuit\"]}\n" },
+		{ FAKE_END },
+	};
+	struct fix *f = *state;
+	struct got g = { .f = f };
+
+	http_fake_route(f->fake, "/api/v0/swarm/addrs/listen", steps);
+	fix_open(f);
+	assert_int_equal(kubo_swarm_listener(f->kubo, got_listener, &g, NULL), 0);
+	wants_ok(&g);
 }
 
 TEST_WITH(one_ping_is_sent_and_all_values_of_the_response_are_accepted, fix_setup, fix_teardown)
