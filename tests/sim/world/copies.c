@@ -95,19 +95,19 @@ WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, 
 	if (pinset_row(txn, serial, &pin) < 0)
 		return original_move(txn, serial, from, row);
 	need(cid_from_bytes(pin.cid, pin.cid_len, &root, NULL) == 0);
-	losses_note_version(&root);
+	pin_init(&decoded);
+	need(pinset_decode(&pin, &decoded, NULL) == 0);
+	losses_note_version(&decoded);
 	if (row->status == STATUS_PINNED) {
-		pin_init(&decoded);
-		need(pinset_decode(&pin, &decoded, NULL) == 0);
 		if (decoded.max_depth != PIN_DEPTH_DIRECT)
 			blocks_visit_tree(&root, check_block, &root);
 		reports_note_pinned(&root);
 		keeping_note_complete(&decoded, row->since_ns);
-		pin_deinit(&decoded);
 		each_item (struct cid, left, &left_by_reset[fiber_machine()->index])
 			if (cid_equal(left, &root))
 				left->len = 0;
 	}
+	pin_deinit(&decoded);
 	return original_move(txn, serial, from, row);
 }
 

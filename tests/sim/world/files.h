@@ -12,6 +12,7 @@
 
 #include "consensus/consensus.h"
 #include "tests/sim/world/system/machine.h"
+#include "types/choice_set.h"
 #include "types/cid.h"
 #include "types/problem.h"
 #include "util/buf.h"
@@ -50,6 +51,17 @@ struct top {
 	char unstored[600]; /* its line in status/files, or "" */
 };
 
+/* A present or earlier version in the pinset of one machine. */
+struct pinned_version {
+	char name[NAME_BYTES];
+	struct cid cid;
+	uint64_t serial; /* It changes if the pin is removed and added again. */
+	unsigned number; /* the chosen number of copies, or 0 for all machines */
+	bool is_present;
+	bool is_held; /* The machine is a holder, or has a copy to hand over. */
+	bool counts;  /* That copy is complete. */
+};
+
 const char *files_error(void);
 
 /* Gives the future @write several blocks. */
@@ -81,6 +93,10 @@ int files_list_tops(struct machine *machine, struct buf *ret);
 
 /* Appends a struct top to @ret for each present version in the pinset, also for a hidden one. */
 int files_list_heads(struct machine *machine, struct buf *ret);
+
+/* Replaces the contents of @ret by a struct pinned_version for each named pin that has not expired.
+ */
+int files_list_versions(struct machine *machine, struct buf *ret);
 
 /* Appends the names in files/~versions to @ret, each with a zero. */
 int files_list_times(struct machine *machine, struct buf *ret);
@@ -162,6 +178,12 @@ void files_list_reported(struct machine *machine, struct buf *ret);
 
 /* Writes "@copies @name" to status/copies. */
 int files_choose_copies(struct machine *machine, const char *name, const char *copies);
+
+/* Writes "@word @name" to status/keep. */
+int files_choose_keep(struct machine *machine, const char *name, const char *word);
+
+/* Replaces the contents of @ret by the lines of status/keep, as struct named_choice. */
+int files_list_choices(struct machine *machine, struct buf *ret);
 
 /* Writes @kind to health/dismiss. Returns 0, or -ENOENT if there is no such problem. */
 int files_dismiss(struct machine *machine, const char *kind);

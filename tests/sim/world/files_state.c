@@ -5,10 +5,12 @@
 
 #include "cluster/context/options.h"
 #include "cluster/import/import.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/others.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/safety/dismissals.h"
+#include "cluster/tracker/pin_state.h"
 #include "content/content.h"
 #include "daemon/daemon_internal.h"
 #include "folders/copies/folder_copies.h"
@@ -25,6 +27,7 @@
 #include "types/problem_text.h"
 #include "types/time_name.h"
 #include "types/version_info.h"
+#include "util/clock.h"
 
 struct err files_last_error;
 
@@ -83,6 +86,45 @@ static int list_heads(struct daemon *daemon, void *ret)
 int files_list_heads(struct machine *machine, struct buf *ret)
 {
 	return files_call(machine, list_heads, ret);
+}
+
+static int list_versions(struct daemon *daemon, void *ret)
+{
+	struct status_row status;
+	struct pinset_iter iter;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+
+	pin_init(&pin);
+	need(store_read(daemon->store, &txn) == 0 && pinset_iter_serials(txn, 0, &iter) == 0);
+	while (pinset_next(&iter, &row) == 0) {
+		struct pinned_version version = { .serial = row.serial };
+
+		need(pinset_decode(&row, &pin, NULL) == 0 &&
+		     status_get(txn, row.serial, &status) == 0);
+		if (pin.name.n == 0 ||
+		    (pin.expire_at != PIN_TIME_UNSET && pin.expire_at <= clock_now_s()))
+			continue;
+		snprintf(version.name, sizeof(version.name), "%.*s", (int)pin.name.n, pin.name.p);
+		cid_copy(&version.cid, &pin.cid);
+		version.number = pin_is_for_all(&pin) ? 0 : (unsigned)pin.replication_max;
+		version.is_present = !version_pin_is_earlier(&pin);
+		version.is_held = status.status != STATUS_REMOTE || pin_state_is_handover(&status);
+		version.counts =
+		    status.status == STATUS_PINNED || pin_state_of(&status) == PIN_STATE_HANDOVER;
+		item_add(ret, &version);
+	}
+	pinset_iter_end(&iter);
+	store_read_end(txn);
+	pin_deinit(&pin);
+	return 0;
+}
+
+int files_list_versions(struct machine *machine, struct buf *ret)
+{
+	buf_reset(ret);
+	return files_call(machine, list_versions, ret);
 }
 
 struct named_cid {
@@ -379,6 +421,30 @@ int files_choose_copies(struct machine *machine, const char *name, const char *c
 
 	snprintf(text, sizeof(text), "%s %s\n", copies, name);
 	return files_call(machine, set_copies, text);
+}
+
+static int set_choice(struct daemon *daemon, void *line)
+{
+	return run_request(daemon, choices_request(line, 1));
+}
+
+int files_choose_keep(struct machine *machine, const char *name, const char *word)
+{
+	struct named_choice line = { .choice = (enum choice)choice_of_word(word, strlen(word)) };
+
+	snprintf(line.name, sizeof(line.name), "%s", name);
+	return files_call(machine, set_choice, &line);
+}
+
+static int list_choices(struct daemon *daemon, void *ret)
+{
+	return choices_list(daemon->cluster, ret);
+}
+
+int files_list_choices(struct machine *machine, struct buf *ret)
+{
+	buf_reset(ret);
+	return files_call(machine, list_choices, ret);
 }
 
 static int dismiss(struct daemon *daemon, void *kind)

@@ -126,7 +126,8 @@ void judge_note_forgetting(const char *name);
 /* @machine shows @write at @path. */
 void judge_sight(const struct machine *machine, const char *path, int write);
 
-/* Returns whether what @machine shows can change without a step of its own user. */
+/* Returns whether what @machine shows can change without a step of its own user. With NULL, the
+ * steps of all users count. */
 bool judge_may_change_under(const struct machine *machine);
 
 /* Returns a write that @tree has only behind a hole, although nothing excuses that, or NO_WRITE. */

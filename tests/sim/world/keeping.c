@@ -38,12 +38,17 @@ void keeping_watch(const struct machine *holder)
 	holders[holder->index].is_watched = true;
 }
 
+void keeping_forget(const struct machine *holder)
+{
+	holders[holder->index].has_unknown_states = true;
+	buf_reset(&holders[holder->index].states);
+}
+
 void keeping_end(void)
 {
 	each_machine (machine) {
 		holders[machine->index].is_watched = false;
-		holders[machine->index].has_unknown_states = true;
-		buf_reset(&holders[machine->index].states);
+		keeping_forget(machine);
 	}
 }
 

@@ -15,6 +15,9 @@
 /* Applies the rule to @holder from now on. Its clock must stay right, and its power on. */
 void keeping_watch(const struct machine *holder);
 
+/* The user of @holder has given up its history. The rule applies to later states. */
+void keeping_forget(const struct machine *holder);
+
 /* Ends the rule on all holders. After the next keeping_watch, it applies to later states. */
 void keeping_end(void);
 

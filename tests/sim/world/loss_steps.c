@@ -121,6 +121,7 @@ void revive_machine(struct machine *machine)
 	judge_note_trouble();
 	tally(RULE_RETURN);
 	judge_note_return(machine);
+	chosen_note_old_versions();
 	mend(machine);
 }
 
@@ -145,7 +146,8 @@ bool is_dead_machine_awaited(void)
 
 /* ---- uploads ---- */
 
-static void send_tree(struct machine *machine, const struct cid *root, const struct cid *unsent)
+static void send_tree(struct machine *machine, const char *name, const struct cid *root,
+		      const struct cid *unsent)
 {
 	struct dag_link link;
 	struct cid child;
@@ -153,11 +155,11 @@ static void send_tree(struct machine *machine, const struct cid *root, const str
 	if (cid_equal(root, unsent) || node_copy(node_of(machine), root)->state != BLOCK_INTACT)
 		return;
 	each_machine (other)
-		if (is_member(other) && !peer_is_on_demand(other) && node_of(other)->run &&
+		if (is_member(other) && chosen_keeps(other, name) && node_of(other)->run &&
 		    !node_block(node_of(other), root))
 			store_block(other, root);
 	for (struct dag_links links = blocks_links(root); blocks_next_link(&links, &link, &child);)
-		send_tree(machine, &child, unsent);
+		send_tree(machine, name, &child, unsent);
 }
 
 void send_all_but(struct machine *machine, const char *name, const struct cid *unsent)
@@ -166,7 +168,7 @@ void send_all_but(struct machine *machine, const char *name, const struct cid *u
 
 	tell("%s sends %s%s, except for the block %s", machine->name, name,
 	     copies_block_text(&root).s, copies_block_text(unsent).s);
-	send_tree(machine, &root, unsent);
+	send_tree(machine, name, &root, unsent);
 }
 
 int upload_half(struct machine *machine, const char *path)

@@ -6,6 +6,7 @@
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/places.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/clocks.h"
@@ -22,24 +23,36 @@ struct reach {
 	bool was_held;      /* A holder has had the file, so its author may have dropped the log. */
 };
 
-static struct buf versions, self_held; /* struct cid */
-static struct reach *before;           /* for each write, at losses_begin */
-static struct reach *before_on_holders;
-static bool sees_only_holders; /* It is true only during survey_holders. */
+struct version {
+	struct cid root;
+	char name[NAME_BYTES]; /* the last one that a peer has shown */
+};
+
+static struct buf versions, self_held;                /* struct version */
+static struct reach *before;                          /* for each write, at losses_begin */
+static struct reach *before_on_holders[MACHINES_MAX]; /* the same from survey_holders */
+static unsigned ignored; /* a bit for each machine that the running survey leaves out */
 static bool has_destroyed;
 static int64_t last_destruction;
 
-static void add_once(struct buf *roots, const struct cid *root)
+static void add_once(struct buf *list, const struct pin *pin)
 {
-	each_item (const struct cid, known, roots)
-		if (cid_equal(known, root))
+	struct version version = { .root = pin->cid };
+
+	if (pin->name.n > 0)
+		snprintf(version.name, sizeof(version.name), "%.*s", (int)pin->name.n, pin->name.p);
+	each_item (struct version, known, list) {
+		if (cid_equal(&known->root, &pin->cid)) {
+			*known = version;
 			return;
-	item_add(roots, root);
+		}
+	}
+	item_add(list, &version);
 }
 
-void losses_note_version(const struct cid *root)
+void losses_note_version(const struct pin *pin)
 {
-	add_once(&versions, root);
+	add_once(&versions, pin);
 }
 
 bool losses_are_possible(void)
@@ -74,7 +87,7 @@ static enum safety safety_of_block(const struct cid *block)
 		const struct block_copy *copy = node_copy(node_of(machine), block);
 
 		if (!is_member(machine) || copy->state != BLOCK_INTACT ||
-		    (sees_only_holders && peer_is_on_demand(machine)))
+		    (ignored >> machine->index & 1))
 			continue;
 		if (copy->is_pinned && node_is_durable(node_of(machine), copy->stored))
 			return PROTECTED;
@@ -144,9 +157,10 @@ static int write_in(const struct cid *cid)
 	return write > 0 && write <= judge_count_writes() ? write : -1;
 }
 
-static bool has_held(const struct machine *machine, const struct cid *block)
+static bool has_held(const struct machine *machine, const char *name, const struct cid *block)
 {
-	return !peer_is_on_demand(machine) && node_copy(node_of(machine), block)->stored != 0;
+	return node_copy(node_of(machine), block)->stored != 0 &&
+	       chosen_may_have_kept(machine, name);
 }
 
 /* A machine without copies is the holder of its own version while it reaches no other one. */
@@ -158,13 +172,13 @@ WRAP("no_copies_keep", int wrapped_keep(struct cluster *cluster, const struct st
 	const int r = original_keep(cluster, txn, serial, pin, e);
 
 	if (r == 1)
-		add_once(&self_held, &pin->cid);
+		add_once(&self_held, pin);
 	return r;
 }
 
 /* ---- destructions ---- */
 
-static void survey_entry(const struct cid *cid, enum safety above, bool is_held,
+static void survey_entry(const char *name, const struct cid *cid, enum safety above, bool is_held,
 			 struct reach *reaches)
 {
 	const int write = write_in(cid);
@@ -177,50 +191,58 @@ static void survey_entry(const struct cid *cid, enum safety above, bool is_held,
 		if (safety > reaches[write].safety)
 			reaches[write].safety = safety;
 		each_machine (machine)
-			reaches[write].was_held |= is_held || has_held(machine, cid);
+			reaches[write].was_held |= is_held || has_held(machine, name, cid);
 	}
 	if (write != ENTRY_FOLDER)
 		return;
 	above = weaker(above, safety_of_block(cid));
 	for (struct dag_links links = blocks_links(cid); blocks_next_link(&links, &link, &child);)
-		survey_entry(&child, above, is_held, reaches);
+		survey_entry(name, &child, above, is_held, reaches);
 }
 
-/* Returns a new array with an item for each number of a write. */
-static struct reach *survey(void)
+/* Returns a new array with an item for each number of a write. Of the machines that do not keep a
+ * folder, only those with a bit in @guests count. */
+static struct reach *survey_with(unsigned guests)
 {
 	struct reach *reaches = allocate(((size_t)judge_count_writes() + 1) * sizeof(*reaches));
 
 	each_machine (machine)
 		node_mark_pinned(node_of(machine));
-	each_item (const struct cid, root, &versions)
-		survey_entry(root, PROTECTED, false, reaches);
-	each_item (const struct cid, root, &self_held)
-		survey_entry(root, PROTECTED, true, reaches);
+	for (int is_held = 0; is_held < 2; is_held++) {
+		each_item (const struct version, version, is_held ? &self_held : &versions) {
+			each_machine (machine)
+				if (!(guests >> machine->index & 1) &&
+				    !chosen_keeps(machine, version->name))
+					ignored |= 1u << machine->index;
+			survey_entry(version->name, &version->root, PROTECTED, is_held, reaches);
+			ignored = 0;
+		}
+	}
 	return reaches;
 }
 
-/* Works like survey, but leaves out the machines without copies. */
-static struct reach *survey_holders(void)
+static struct reach *survey(void)
 {
-	struct reach *reaches;
-
-	sees_only_holders = true;
-	reaches = survey();
-	sees_only_holders = false;
-	return reaches;
+	return survey_with(~0u);
 }
 
-/* A machine without copies lets go of a write that a holder has checked. It cannot know of damage
- * after that check, so its own pin is no protection against it. */
-static void endanger_handed_over(void)
+/* Surveys the holders. After a choice, they include @former, which may have the last copy of a
+ * folder that it has given up. */
+static struct reach *survey_holders(const struct machine *former)
 {
-	struct reach *after = survey_holders();
+	return survey_with(chosen_any() ? 1u << former->index : 0);
+}
+
+/* A machine that does not keep a folder lets go of a write that a holder has checked. It cannot
+ * know of damage after that check, so its own pin is no protection against it. */
+static void endanger_handed_over(const struct machine *former, const struct machine *dead_disk)
+{
+	struct reach *after = survey_holders(former);
 
 	for (int write = 1; write <= judge_count_writes(); write++)
-		if (before_on_holders[write].safety == PROTECTED &&
-		    after[write].safety != PROTECTED)
-			judge_note_endangered(write, NULL);
+		if (before_on_holders[former->index][write].safety == PROTECTED &&
+		    before[write].was_held && after[write].safety != PROTECTED)
+			judge_note_endangered(write, dead_disk);
 	free(after);
 }
 
@@ -228,7 +250,9 @@ void losses_begin(void)
 {
 	note_destruction();
 	before = survey();
-	before_on_holders = survey_holders();
+	each_machine (machine)
+		if (is_member(machine))
+			before_on_holders[machine->index] = survey_holders(machine);
 }
 
 void losses_end(const struct machine *dead_disk)
@@ -240,9 +264,12 @@ void losses_end(const struct machine *dead_disk)
 		    (judge_author_of(write) == dead_disk ||
 		     (before[write].was_held && after[write].safety < before[write].safety)))
 			judge_note_endangered(write, dead_disk);
-	if (!dead_disk)
-		endanger_handed_over();
-	free(before_on_holders);
+	each_machine (machine) {
+		if (before_on_holders[machine->index] && (!dead_disk || chosen_any()))
+			endanger_handed_over(machine, dead_disk);
+		free(before_on_holders[machine->index]);
+		before_on_holders[machine->index] = NULL;
+	}
 	free(before);
 	free(after);
 }
@@ -288,8 +315,8 @@ enum head_holes losses_look_at_heads(void)
 
 bool losses_had_hole(void)
 {
-	each_item (const struct cid, root, &versions)
-		if (has_destroyed && losses_has_hole(root))
+	each_item (const struct version, version, &versions)
+		if (has_destroyed && losses_has_hole(&version->root))
 			return true;
 	return false;
 }
@@ -298,12 +325,13 @@ bool losses_had_hole(void)
 
 /* Returns whether the run has destroyed the block of @folder after each holder of @file had it. No
  * holder then has a reason to keep the version before. */
-static bool has_rotted(const struct cid *folder, const struct cid *file)
+static bool has_rotted(const char *name, const struct cid *folder, const struct cid *file)
 {
 	bool was_spoiled = false;
 
 	each_machine (machine) {
-		if (is_member(machine) && has_held(machine, file) && !has_held(machine, folder))
+		if (is_member(machine) && has_held(machine, name, file) &&
+		    !has_held(machine, name, folder))
 			return false;
 		was_spoiled |= node_copy(node_of(machine), folder)->was_spoiled;
 	}
@@ -324,7 +352,8 @@ static void list_entries(const struct cid *cid, const char *path, const struct c
 		return;
 	snprintf(entry.path, sizeof(entry.path), "%s", path);
 	if (hole)
-		entry.access = has_rotted(hole, cid) ? ENTRY_BEHIND_ROT : ENTRY_BEHIND_HOLE;
+		entry.access = has_rotted(place_of(path).top, hole, cid) ? ENTRY_BEHIND_ROT
+									 : ENTRY_BEHIND_HOLE;
 	else if (is_hole)
 		hole = cid;
 	else
@@ -361,7 +390,9 @@ void losses_tell_write(int write)
 {
 	struct buf all = BUF_INIT(0);
 
-	each_item (const struct cid, root, &versions) {
+	each_item (const struct version, version, &versions) {
+		const struct cid *root = &version->root;
+
 		buf_reset(&all);
 		list_entries(root, "", NULL, &all);
 		each_item (const struct shown, entry, &all) {

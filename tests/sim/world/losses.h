@@ -9,9 +9,10 @@
 #pragma once
 
 #include "tests/sim/world/files.h"
+#include "types/pin.h"
 
-/* Records that @root is a version of a folder. Any fiber may call it. */
-void losses_note_version(const struct cid *root);
+/* Records that @pin is a version of a folder. Any fiber may call it. */
+void losses_note_version(const struct pin *pin);
 
 /* These two enclose each destruction, and tell the judge what it has endangered. @dead_disk is the
  * machine that has lost its data folder too, or NULL. */

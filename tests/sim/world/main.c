@@ -59,11 +59,11 @@ static const struct scenario seeded_runs[] = {
 static const struct scenario *scenario_at(unsigned index)
 {
 	static const struct scenario *const tables[] = {
-		scenarios,          copy_scenarios,         keeping_scenarios,
-		rescue_scenarios,   frame_scenarios,        forgetting_scenarios,
-		report_scenarios,   unit_scenarios,         time_scenarios,
-		hole_scenarios,     last_version_scenarios, lost_merge_scenarios,
-		lost_base_scenarios
+		scenarios,           copy_scenarios,         keeping_scenarios,
+		rescue_scenarios,    frame_scenarios,        forgetting_scenarios,
+		report_scenarios,    unit_scenarios,         time_scenarios,
+		hole_scenarios,      last_version_scenarios, lost_merge_scenarios,
+		lost_base_scenarios, choice_scenarios
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)

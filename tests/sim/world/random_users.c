@@ -25,8 +25,7 @@ int64_t choose_duration(int64_t shortest, int64_t longest)
 
 /* ---- what users choose ---- */
 
-/* Returns a name that no folder has had. */
-static struct name new_folder(void)
+struct name new_folder(void)
 {
 	struct name name;
 

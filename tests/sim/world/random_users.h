@@ -10,6 +10,9 @@ struct name {
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 int64_t choose_duration(int64_t shortest, int64_t longest);
 
+/* Returns a name that no folder has had. */
+struct name new_folder(void);
+
 /* Returns one of the folders that the user sees, or a new name if there is none. */
 struct name any_folder(struct machine *machine);
 

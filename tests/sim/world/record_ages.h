@@ -10,7 +10,7 @@
 /* Checks the rule, and notes the open records. Call it in a thread of the peer. */
 void record_ages_check(const struct store_txn *txn);
 
-/* Forgets the records of a machine, because its disk is replaced. */
+/* Forgets the records of a machine, because its disk is replaced, or its user ends them. */
 void record_ages_forget(const struct machine *machine);
 
 /* Forgets those that may not have reached the disk before a power failure. */

@@ -258,3 +258,37 @@ bool reports_miss_copies(struct machine *reader)
 
 	return peer_call(reader, read_missing, &unlisted) == 1;
 }
+
+struct counting {
+	const struct cid *version;
+	struct cluster_copies copies;
+};
+
+static int count_copies(struct daemon *daemon, void *arg)
+{
+	struct cluster_request *rq = cluster_query_pins(1);
+	struct counting *counting = arg;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+
+	need(rq);
+	cid_copy(&rq->statuses.cids[0], counting->version);
+	need(peer_request(daemon, rq) == 0 && store_read(daemon->store, &txn) == 0);
+	pin_init(&pin);
+	if (pinset_find(txn, counting->version, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0)
+		need(cluster_folder_copies(daemon->cluster, txn, &row, &pin,
+					   cluster_query_of(rq)->replies, &counting->copies) == 0);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	cluster_request_free(rq);
+	return 0;
+}
+
+struct cluster_copies reports_count_copies(struct machine *reader, const struct cid *version)
+{
+	struct counting counting = { .version = version };
+
+	peer_call(reader, count_copies, &counting);
+	return counting.copies;
+}

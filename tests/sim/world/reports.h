@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include "cluster/shown.h"
 #include "tests/sim/world/system/machine.h"
 #include "types/cid.h"
 
@@ -27,3 +28,6 @@ bool reports_has_all_copies(struct machine *machine);
 
 /* Returns whether status/missing of the running @reader has a line about another machine. */
 bool reports_miss_copies(struct machine *reader);
+
+/* Returns what status/copies of @reader shows for the present @version. */
+struct cluster_copies reports_count_copies(struct machine *reader, const struct cid *version);

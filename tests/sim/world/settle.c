@@ -13,6 +13,7 @@
 #include "tests/sim/world/dumps.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
+#include "tests/sim/world/last_copies.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
@@ -177,8 +178,7 @@ static void verify_if_asked(struct machine *machine)
 		verify_repository(machine);
 }
 
-/* A folder with a chosen number of copies gets other holders only on request. */
-static void repin_if_asked(void)
+void repin_if_asked(void)
 {
 	each_machine (machine) {
 		if (is_member(machine) && files_has_problem(machine, PROBLEM_TOO_FEW_COPIES)) {
@@ -298,7 +298,8 @@ static int check_merged(void)
 	return 0;
 }
 
-/* Returns 0 unless a folder that can be read is allocated only to a dead machine. */
+/* Returns 0 unless a folder that can be read is allocated only to a dead machine, or nobody wants
+ * it. */
 static int check_held(void)
 {
 	each_item (const struct top, top, &agreed_tops) {
@@ -310,7 +311,7 @@ static int check_held(void)
 		if (!is_held)
 			return err_set(&obstacle, -EAGAIN, "no survivor holds %s", top->name);
 	}
-	return 0;
+	return check_wanted(&agreed_tops, &obstacle);
 }
 
 /* Returns 0 if the members have brought back what a hole hides, and otherwise -EAGAIN. */
@@ -349,6 +350,7 @@ void settle(void)
 				add_address_if_asked(machine);
 			}
 			begin_anew_if_all_wait();
+			adopt_if_asked();
 			repin_if_asked();
 		}
 		if (may_await_loss() && !has_slept && time_running() > began + LOSS_PATIENCE) {
@@ -364,6 +366,8 @@ void settle(void)
 	} while (time_running() < quiet_since + QUIET_TIME || check_healed() < 0 ||
 		 check_held() < 0 || check_merged() < 0 || compare_trees() < 0 ||
 		 check_salvaged() < 0);
+	chosen_check();
+	last_copies_check();
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
 	judge_agreement(&agreed_tree, any_member());
@@ -482,14 +486,21 @@ void expect_copies(int64_t bound, struct machine *machine, const struct cid *blo
 
 void expect_own_copy(struct machine *machine)
 {
+	const size_t unreadable_len = unreadable.len;
+
+	each_item (const struct shown, entry, &agreed_tree)
+		if (chosen_any() && entry->access == ENTRY_READABLE &&
+		    !chosen_keeps(machine, place_of(entry->path).top))
+			item_add(&unreadable, entry);
 	unplug(machine);
 	stop(machine); /* That empties the caches of pinfs. */
 	collect_garbage(machine);
 	start(machine);
 	if (compare_tree(machine, false) < 0)
 		give_up("a holder cannot work offline");
+	unreadable.len = unreadable_len;
 	tally(RULE_OFFLINE);
-	tell("%s reads all files", machine->name);
+	tell("%s reads all files that it keeps", machine->name);
 	plug_in(machine);
 }
 
@@ -509,12 +520,13 @@ static int check_versions_ended(struct machine *machine)
 		item_add(&pins, &pin->cid);
 	each_item (const struct cid, pinned, &pins) {
 		const struct cid root = copies_root_of(machine, pinned);
-		bool is_needed = has_hole && copies_is_wanted(machine, &root);
+		bool is_needed = has_hole && (!peer_is_on_demand(machine) || chosen_any()) &&
+				 copies_is_wanted(machine, &root);
 
 		each_item (const struct top, top, &agreed_tops)
-			is_needed |= cid_equal(&top->version, &root);
-		if ((!is_needed || peer_is_on_demand(machine)) &&
-		    !copies_is_left_by_reset(machine, pinned) &&
+			is_needed |=
+			    cid_equal(&top->version, &root) && chosen_keeps(machine, top->name);
+		if (!is_needed && !copies_is_left_by_reset(machine, pinned) &&
 		    !copies_is_left_by_reset(machine, &root))
 			return err_set(&obstacle, -EAGAIN, "the Kubo of %s still pins %.80s",
 				       machine->name, cid_text(&root).s);

@@ -12,6 +12,10 @@
  * block, because it is a root or a dead machine is not removed, eight days pass. */
 void settle(void);
 
+/* Writes to peers/repin if a member reports too few copies. A folder with a chosen number of copies
+ * gets further holders only on that request. */
+void repin_if_asked(void);
+
 /* Waits until @machine shows @write at @path, for at most @bound and one more second. */
 void expect_within(int64_t bound, struct machine *machine, const char *path, int write);
 
@@ -36,7 +40,8 @@ void expect_healed(int64_t bound, struct machine *machine, const struct cid *blo
 /* Waits until exactly @n versions with @block count as copies on @machine, for at most @bound. */
 void expect_copies(int64_t bound, struct machine *machine, const struct cid *block, unsigned n);
 
-/* Expects that a holder can read this tree without a network, also after a garbage collection. */
+/* Expects that a machine can read the folders of this tree that it keeps without a network, also
+ * after a garbage collection. */
 void expect_own_copy(struct machine *machine);
 
 /* Lets the time @after pass. Then no earlier version may be left, and each Kubo may pin only the

@@ -31,7 +31,7 @@ static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
 static int64_t last_full_disk; /* the time_running at which a disk was last full, or 0 */
-static bool are_failures_allowed, were_copies_set;
+static bool are_failures_allowed;
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -197,8 +197,7 @@ static void note_new_folder(struct machine *machine, const char *path)
 		places_reuse_name(place.top);
 }
 
-/* Returns whether @r is a success, and tells the reason if not. */
-static bool succeeds(const struct machine *machine, int r)
+bool succeeds(const struct machine *machine, int r)
 {
 	if (r < 0)
 		tell("  that fails: %s", files_error());
@@ -389,26 +388,6 @@ void move_subfolder(struct machine *machine, const char *from, const char *to)
 	buf_deinit(&seen);
 }
 
-/* The command is refused if too few machines are running. */
-bool set_copies(struct machine *machine, const char *name, const char *copies)
-{
-	int r;
-
-	tell("%s writes \"%s %s\" to status/copies", machine->name, copies, name);
-	were_copies_set = true;
-	r = files_choose_copies(machine, name, copies);
-	if (r != -ENOSPC)
-		return succeeds(machine, r);
-	tell("  that fails: %s", files_error());
-	return false;
-}
-
-bool should_hold(struct machine *machine, const struct cid *version)
-{
-	return !peer_is_on_demand(machine) &&
-	       (!were_copies_set || copies_is_wanted(machine, version));
-}
-
 void discard_folder(struct machine *machine, const char *name)
 {
 	tell("%s removes the folder %s unread", machine->name, name);
@@ -419,6 +398,7 @@ void rename_folder(struct machine *machine, const char *from, const char *to)
 {
 	tell("%s renames the folder %s to %s", machine->name, from, to);
 	judge_attempt_folder_rename(machine, from, to);
+	chosen_note_rename(from, to);
 	if (succeeds(machine, files_move(machine, from, to)))
 		judge_done_folder_rename();
 }
@@ -437,6 +417,7 @@ void import_pins(struct machine *machine)
 		return;
 	tell("%s copies the dump to state/import", machine->name);
 	r = files_import(machine, &dump);
+	chosen_note_old_versions();
 	if (succeeds(machine, r) ||
 	    r == -ETIMEDOUT) /* All other errors leave the pinset as it was. */
 		dumps_note_import(machine, &dump, r >= 0);
@@ -461,6 +442,7 @@ void reset_state(struct machine *machine)
 	tell("%s runs rm -r state", machine->name);
 	causes_note_outage();
 	judge_note_reset(machine);
+	chosen_note_old_versions();
 	succeeds(machine, files_reset(machine));
 }
 
@@ -752,6 +734,7 @@ void back_up(struct machine *machine)
 	node_back_up(node_of(machine));
 	memory_save(machine);
 	judge_note_backup(machine);
+	chosen_note_backup(machine);
 }
 
 static void copy_backup(struct machine *machine, const struct machine *source)
@@ -764,6 +747,7 @@ static void copy_backup(struct machine *machine, const struct machine *source)
 	judge_note_dead_disk(machine);
 	record_ages_forget(machine);
 	judge_note_restore(source);
+	chosen_note_restore(machine, source);
 }
 
 void restore(struct machine *machine)

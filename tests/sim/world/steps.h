@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "tests/sim/world/choice_steps.h"
 #include "tests/sim/world/judge.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/system/scheduler.h"
@@ -65,6 +66,9 @@ void sleep_for(int64_t duration);
  * either case. */
 void allow_failed_steps(void);
 
+/* Returns whether the result @r of a step is a success. Otherwise tells and judges the reason. */
+bool succeeds(const struct machine *machine, int r);
+
 /* Returns whether a listing of files/ has @name. */
 bool is_listed(struct machine *machine, const char *name);
 
@@ -96,12 +100,6 @@ void move_subfolder(struct machine *machine, const char *from, const char *to);
 
 /* @name may also be the path of a subfolder. */
 void remove_folder(struct machine *machine, const char *name);
-
-/* Chooses the number of copies of a folder, or "all". Returns whether that has succeeded. */
-bool set_copies(struct machine *machine, const char *name, const char *copies);
-
-/* Returns whether the running machine is meant to have a copy of @version. */
-bool should_hold(struct machine *machine, const struct cid *version);
 
 /* Removes a folder that the user cannot read. The judge expects that this loses nothing. */
 void discard_folder(struct machine *machine, const char *name);

@@ -30,6 +30,14 @@ enum counter {
 	RULE_RECORD,
 	RULE_RECORD_BY_WRONG_DATE,
 	RULE_CAUSE,
+	RULE_CHOICE,
+	RULE_CHOICE_RENAMED,
+	RULE_CHOICE_REFUSED,
+	RULE_LAST_COPY,
+	RULE_HANDED_OVER,
+	RULE_UNWANTED,
+	RULE_NUMBER_MET,
+	RULE_FREED,
 
 	/* The exceptions. Those that end in NEEDED count the checks that would have failed. */
 	LOST_BY_POWER,

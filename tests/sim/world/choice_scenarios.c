@@ -1,0 +1,161 @@
+/* Scenarios in which machines choose their folders in status/keep. */
+#include "tests/sim/world/keeping.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/replace.h"
+
+static void expect_accepted(struct machine *machine, enum choice choice)
+{
+	if (!say(machine, choice, "trip"))
+		wrong("the choice should have been accepted");
+}
+
+/* Gives each running member the time to release its copies, and then collects all that it can. */
+static void free_all_space(void)
+{
+	wait_for(MINUTE);
+	each_machine (machine)
+		if (is_member(machine) && machine->is_on)
+			free_space(machine);
+	wait_for(STORE_TIME);
+}
+
+static void settle_choices(void)
+{
+	settle();
+	expect_choices_met();
+}
+
+static void no_frees_all_versions_here_and_leaves_the_history_of_the_others(void)
+{
+	int plan;
+
+	keeping_watch(alice);
+	plan = share_a_folder(2);
+	save(bob, "trip/plan.txt");
+	settle();
+	expect_accepted(bob, CHOICE_NO);
+	save(bob, "trip/hotel.txt");
+	sync_folder(bob, "trip", MINUTE);
+	settle_choices();
+	need(keeping_check() > 0);
+	expect_earlier_version("trip", plan);
+	need(expect_no_problem_if_whole());
+	expect_accepted(bob, CHOICE_AUTO);
+	settle_choices();
+	expect_own_copy(bob);
+}
+
+static void the_last_copy_stays_if_both_holders_say_no_while_they_are_apart(void)
+{
+	const int plan = share_a_folder(2);
+
+	save(alice, "trip/plan.txt");
+	settle();
+	unplug(bob);
+	expect_accepted(alice, CHOICE_NO);
+	expect_accepted(bob, CHOICE_NO);
+	save(bob, "trip/hotel.txt");
+	free_all_space();
+	plug_in(bob);
+	free_all_space();
+	settle_choices();
+	expect_earlier_version("trip", plan);
+}
+
+static void an_on_demand_machine_works_offline_on_a_folder_that_it_keeps(void)
+{
+	const int plan = share_a_folder(1);
+
+	save(alice, "photos/a.txt");
+	add_member(bob, ON_DEMAND);
+	expect_accepted(bob, CHOICE_YES);
+	settle_choices();
+	expect_own_copy(bob);
+	unplug(bob);
+	save(bob, "trip/hotel.txt");
+	sync_folder(bob, "trip", MINUTE);
+	save(alice, "trip/train.txt");
+	free_all_space();
+	settle_choices();
+	expect_file("trip/plan.txt", plan);
+	expect_conflicts(0);
+	expect_own_copy(bob);
+}
+
+static void a_choice_survives_a_power_failure_a_rewind_an_import_and_a_reset(void)
+{
+	char time[TIME_NAME_MAX];
+
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	settle();
+	keeping_name_time(bob, time);
+	export_pins(alice);
+	expect_accepted(bob, CHOICE_NO);
+	cut_power(bob);
+	expect_accepted(carol, CHOICE_YES);
+	cut_power(carol);
+	save(alice, "trip/hotel.txt");
+	settle_choices();
+	import_pins(carol);
+	settle_choices();
+	save(alice, "trip/train.txt");
+	settle();
+	rewind_to(bob, time);
+	settle_choices();
+	reset_state(bob);
+	reset_state(carol);
+	settle_choices();
+	expect_own_copy(carol);
+}
+
+/* alice has last heard that bob keeps the folder. */
+static void the_outdated_choice_of_an_absent_member_releases_no_copy(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	expect_accepted(bob, CHOICE_YES);
+	settle_choices();
+	unplug(bob);
+	expect_accepted(bob, CHOICE_NO);
+	cut_power(bob);
+	save(alice, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	stop(alice);
+	start(alice);
+	expect_accepted(alice, CHOICE_NO);
+	let_a_week_pass();
+	free_all_space();
+	settle_choices();
+}
+
+static void a_reset_does_not_free_the_last_copy_of_a_folder_that_is_given_up(void)
+{
+	const int plan = share_a_folder(2);
+
+	expect_accepted(bob, CHOICE_NO);
+	settle_choices();
+	block_kubo(bob);
+	collect_garbage(bob);
+	expect_accepted(bob, CHOICE_YES);
+	wait_for(MINUTE);
+	expect_accepted(alice, CHOICE_NO);
+	wait_for(STORE_TIME);
+	reset_state(alice);
+	free_all_space();
+	let_a_week_pass();
+	settle_choices();
+	expect_file("trip/plan.txt", plan);
+}
+
+const struct scenario choice_scenarios[] = {
+	SCENARIO(no_frees_all_versions_here_and_leaves_the_history_of_the_others),
+	SCENARIO(the_last_copy_stays_if_both_holders_say_no_while_they_are_apart),
+	SCENARIO(an_on_demand_machine_works_offline_on_a_folder_that_it_keeps),
+	SCENARIO(a_choice_survives_a_power_failure_a_rewind_an_import_and_a_reset),
+	SCENARIO(the_outdated_choice_of_an_absent_member_releases_no_copy),
+	SCENARIO(a_reset_does_not_free_the_last_copy_of_a_folder_that_is_given_up),
+	{ NULL, NULL, NULL },
+};
