@@ -8,6 +8,7 @@
 #include "cluster/report.h"
 #include "content/content.h"
 #include "folders/callbacks.h"
+#include "folders/copies/folder_choices.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/copies/last_copy.h"
 #include "folders/copies/unshared.h"
@@ -49,6 +50,7 @@ void folders_report(struct folders *folders, struct problems *problems)
 	pthread_mutex_unlock(&folders->lock);
 	sweep_problems(folders, problems);
 	last_copy_problems(folders, problems);
+	folder_choices_problems(folders, problems);
 	splits_problems(folders, problems);
 	cluster_report(folders->cluster, problems);
 }

@@ -9,7 +9,8 @@ folders_lib = static_library('folders',
   'merging/census.c', 'merging/census_text.c', 'merging/splits.c', 'versions/eviction.c', 'versions/sweep.c',
   # The copies of versions
   'listed.c', 'waits.c',
-  'copies/copies_line.c', 'copies/folder_copies.c', 'copies/holder_space.c', 'copies/last_copy.c', 'copies/unshared.c',
+  'copies/copies_line.c', 'copies/folder_choices.c', 'copies/folder_copies.c', 'copies/holder_space.c',
+  'copies/last_copy.c', 'copies/unshared.c',
   # Imports
   'import/restore.c', 'import/stamped_set.c', 'import/rollbacks.c', 'import/import_folders.c',
   # Storing edits and merges

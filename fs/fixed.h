@@ -82,6 +82,7 @@ enum fixed {
 	FIXED_ARCHIVE_PRUNE,
 	FIXED_ARCHIVE_RESULT,
 	FIXED_ARCHIVE_DUMP,
+	FIXED_FILES_KEEP,
 	FIXED_NR
 };
 
@@ -173,6 +174,6 @@ extern const struct node_ops ops_prom, ops_invite, ops_ipfs_id, ops_ipfs_repo, o
 extern const struct node_ops ops_kept, ops_scrub, ops_damaged;
 extern const struct node_ops ops_backups, ops_backup, ops_journal;
 extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,
-    ops_files_copies, ops_files_conflicts;
+    ops_files_copies, ops_files_keep, ops_files_conflicts;
 extern const struct node_ops ops_by_name, ops_name, ops_batch;
 extern const struct node_ops ops_archive, ops_archive_command, ops_archive_result, ops_archive_dump;

@@ -7,6 +7,7 @@ web_files = custom_target('web_files.c', output: 'web_files.c',
     'web/drops.js', 'web/share.js', 'web/invite.js', 'web/conflicts.js', 'web/files.js', 'web/paths.js', 'web/listing.js',
     'web/rows.js', 'web/entry.js', 'web/place.js', 'web/marked.js', 'web/menu.js', 'web/pictures.js', 'web/edits.js',
     'web/upload.js', 'web/history.js', 'web/differences.js', 'web/rewind.js', 'web/transfer.js', 'web/find.js', 'web/copies.js',
+    'web/choices.js',
     'web/exif.js', 'web/problems.js'],
   command: [python, '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 

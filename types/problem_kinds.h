@@ -41,6 +41,7 @@ enum remedy_kind {
 	REMEDY_ALLOW_REMOVALS,
 	REMEDY_REMOVE_PEER,
 	REMEDY_COLLECT,
+	REMEDY_KEEP,
 };
 
 enum remedy_effect {

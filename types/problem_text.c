@@ -381,6 +381,7 @@ static void write_remedy(struct writer *writer, const struct remedy *remedy)
 		[REMEDY_ALLOW_REMOVALS] = "allow_removals",
 		[REMEDY_REMOVE_PEER] = "remove_peer",
 		[REMEDY_COLLECT] = "collect",
+		[REMEDY_KEEP] = "keep",
 	};
 	static const char *const effects[] = {
 		[EFFECT_SAFE] = "safe",

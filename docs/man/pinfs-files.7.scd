@@ -145,6 +145,24 @@ A name is normally *stored* as a new, recursive pin when it has not changed for
 100000 changes. Each version shows the folder at one moment, apart from drafts.
 An entry that is created and removed between two versions causes no new one.
 
+## Choices
+
+Each peer can choose in _status/keep_ whether it holds a name; see
+*pinfs-tree*(7). A choice covers all pins with that name, including earlier
+versions.
+
+A name with a number in _status/copies_ goes to peers with *yes* first, and
+never to one with *no*. A *yes* displaces no holder: its copy is an additional
+one. After *no*, another peer takes over all versions. If none can, earlier
+versions get fewer copies, but at least one. The present version then stays on
+this peer, which fetches no later changes, and _health/problems_ reports too few
+copies until you add a peer or lower the number.
+
+A choice follows *mv* on any peer, unless the new name has a choice of its own.
+The old name keeps its choice too, for the earlier versions, unless the peer has
+256 choices. A copy, or content that is moved onto an existing name, inherits no
+choice.
+
 ## Waiting for the cluster
 
 *sync files/NAME* stores the name at once. It waits until a holder, which can be

@@ -191,6 +191,11 @@ in an existing _service.json_.
 	Let other users access the mount, which the following groups need. Users
 	other than root need the line _user_allow_other_ in _/etc/fuse.conf_.
 
+*-o allow_root*
+	Let root access the mount too, but no other user. Samba, *mount --bind* and
+	backups by root need this or *-o allow_other*. It needs the same line in
+	_/etc/fuse.conf_.
+
 *-o access=*_GROUP_
 	Let only this group and the owner enter the mount. The users of the next two
 	groups must be in this group too.

@@ -1,12 +1,14 @@
 /*
- * Parses the lines that users write to status/copies. For example, "2 photos" asks for two copies
- * of files/photos. The function is pure, so any thread may call it.
+ * Parses the lines that users write to status/copies and status/keep. Each has a word and a name.
+ * For example, "2 photos" asks for two copies of files/photos, and "no photos" for none on this
+ * peer. The functions are pure, so any thread may call them.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "types/choice_set.h"
 #include "types/name.h"
 #include "util/buf.h"
 #include "util/err.h"
@@ -37,3 +39,11 @@ struct copies_line {
  * - -ENOMEM.
  */
 int copies_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);
+
+/* Does the same for status/keep, with a struct named_choice for each line. A name between double
+ * quotes is a JSON string. Returns 0, -EINVAL, -EFBIG or -ENOMEM. */
+int choice_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);
+
+/* Appends the UTF-8 @name so that it is safe to print, and choice_lines_parse reads it back.
+ * Returns 0 or -errno. */
+int choice_lines_spell_name(const char *name, struct buf *out);

@@ -1,15 +1,17 @@
 /* files is a link to the folder .files, so that most programs that copy or search the whole mount
  * read no content (fixed.c). That folder is the root of the nodes of dispatch_content.c.
  * status/files and status/copies show the progress of storing its names, and status/conflicts lists
- * its conflict copies. */
+ * its conflict copies. status/keep has the names that this peer has chosen. */
 #include <errno.h>
 #include <string.h>
 
 #include "cluster/context/request.h"
+#include "cluster/members/choices.h"
 #include "cluster/rpc/query.h"
 #include "cluster/shown.h"
 #include "content/content.h"
 #include "folders/copies/copies_line.h"
+#include "folders/copies/folder_choices.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/folders.h"
 #include "folders/listed.h"
@@ -70,10 +72,10 @@ const struct node_ops ops_files = { .attr = attr_files };
 
 /* ---- status/files ---- */
 
-struct unshared_lines {
+struct waiting_lines {
 	struct folders *folders;
 	struct buf *out;
-	size_t changes_len; /* @out begins with this many bytes about unstored changes */
+	size_t earlier_len; /* @out begins with this many bytes of lines that have precedence */
 };
 
 /* Returns whether a line of @text begins with @start. */
@@ -89,7 +91,7 @@ static bool has_line(const uint8_t *text, size_t n, const struct buf *start)
 }
 
 /* Appends what the version @cid is waiting for, and ends the line. */
-static int end_line(const struct unshared_lines *lines, const struct cid *cid)
+static int end_line(const struct waiting_lines *lines, const struct cid *cid)
 {
 	struct buf cause = BUF_INIT(0);
 	int r = folders_explain_wait(lines->folders, cid, &cause);
@@ -102,20 +104,18 @@ static int end_line(const struct unshared_lines *lines, const struct cid *cid)
 	return r < 0 ? r : buf_byte(lines->out, '\n');
 }
 
-static int add_unshared(void *arg, const char *folder, const struct cid *cid)
+/* Appends a line about the version @cid of @name, unless an earlier line is about that name. */
+static int add_waiting(const struct waiting_lines *lines, const char *name, const char *reason,
+		       const struct cid *cid)
 {
-	const struct unshared_lines *lines = arg;
-	char name[NAME_FOLDER_MAX + 1];
 	struct buf start = BUF_INIT(0);
-	int r;
+	int r = quote_append(&start, name);
 
-	name_shown(folder, strlen(folder), name);
-	r = quote_append(&start, name);
 	if (r == 0)
 		r = buf_str(&start, ": ");
-	if (r == 0 && !has_line(lines->out->data, lines->changes_len, &start)) {
-		r = buf_printf(lines->out, "%.*sstored on this peer, but no other peer has it yet",
-			       (int)start.len, (const char *)start.data);
+	if (r == 0 && !has_line(lines->out->data, lines->earlier_len, &start)) {
+		r = buf_printf(lines->out, "%.*s%s", (int)start.len, (const char *)start.data,
+			       reason);
 		if (r == 0)
 			r = end_line(lines, cid);
 	}
@@ -123,11 +123,42 @@ static int add_unshared(void *arg, const char *folder, const struct cid *cid)
 	return r;
 }
 
+static int add_unshared(void *arg, const char *folder, const struct cid *cid)
+{
+	char name[NAME_FOLDER_MAX + 1];
+
+	name_shown(folder, strlen(folder), name);
+	return add_waiting(arg, name, "stored on this peer, but no other peer has it yet", cid);
+}
+
+static int add_choices(struct fs *fs, const struct store_txn *txn,
+		       const struct waiting_lines *lines)
+{
+	static const char *const reasons[] = {
+		[CHOICE_YES] = "to be kept on this peer, which does not have all of it yet",
+		[CHOICE_NO] = "stays on this peer until other peers have confirmed their copies",
+	};
+	struct buf list = BUF_INIT(0);
+	int r = choices_list(fs->cluster, &list);
+	const struct named_choice *all = (const void *)list.data;
+
+	for (size_t i = 0; r == 0 && i < list.len / sizeof(*all); i++) {
+		struct cid cid;
+
+		r = folder_choices_waits(fs->folders, txn, &all[i], &cid);
+		if (r > 0)
+			r = add_waiting(lines, all[i].name, reasons[all[i].choice],
+					cid_defined(&cid) ? &cid : NULL);
+	}
+	buf_deinit(&list);
+	return r;
+}
+
 /* A version is recorded as unshared before its changes leave the overlay. The store is therefore
  * read after the overlay, so that no name is missed. */
 int files_status(struct fs *fs, struct buf *out)
 {
-	struct unshared_lines lines = { .folders = fs->folders, .out = out };
+	struct waiting_lines lines = { .folders = fs->folders, .out = out };
 	struct store_txn *txn;
 	int r = content_progress(folders_content(fs->folders), out);
 
@@ -135,8 +166,11 @@ int files_status(struct fs *fs, struct buf *out)
 		r = store_read(fs->store, &txn);
 	if (r < 0)
 		return r;
-	lines.changes_len = out->len;
+	lines.earlier_len = out->len;
 	r = folders_each_unshared(txn, add_unshared, &lines);
+	lines.earlier_len = out->len;
+	if (r == 0)
+		r = add_choices(fs, txn, &lines);
 	store_read_end(txn);
 	return r;
 }
@@ -263,8 +297,8 @@ static struct cluster_request *take_copies(struct handle *handle, bool late, str
 }
 
 /* Complete lines take effect at once, so that the shell reports their error. */
-static int write_copies_lines(struct call *call, struct handle *handle, const void *data, size_t n,
-			      uint64_t off)
+static int write_lines(struct call *call, struct handle *handle, const void *data, size_t n,
+		       uint64_t off)
 {
 	int r;
 
@@ -286,4 +320,55 @@ static int write_copies_lines(struct call *call, struct handle *handle, const vo
 /* A writer gets no private node (retry.h): the kernel retries a call only once, and the lookup that
  * queries the members uses up that retry. */
 TEXT_OPS(files_copies, .asks = true, .ask = ask_copies, .answered = copies_answered,
-	 .write = write_copies_lines, .flush = handle_flush_line, .take = take_copies);
+	 .write = write_lines, .flush = handle_flush_line, .take = take_copies);
+
+/* ---- status/keep ---- */
+
+static int render_files_keep(struct call *call, uint64_t ino, struct buf *out,
+			     int64_t *ret_mtime_ns)
+{
+	struct buf list = BUF_INIT(0);
+	int r = choices_list(call->fs->cluster, &list);
+	const struct named_choice *all = (const void *)list.data;
+
+	for (size_t i = 0; r == 0 && i < list.len / sizeof(*all); i++) {
+		r = buf_printf(out, "%s ", choice_word(all[i].choice));
+		if (r == 0)
+			r = choice_lines_spell_name(all[i].name, out);
+		if (r == 0)
+			r = buf_byte(out, '\n');
+	}
+	buf_deinit(&list);
+	return r;
+}
+
+static struct cluster_request *take_choices(struct handle *handle, bool late, struct err *e)
+{
+	struct cluster_request *rq = NULL;
+	struct buf lines = BUF_INIT(0);
+	const int r =
+	    choice_lines_parse((const char *)handle->text.data, handle->text.len, &lines, e);
+
+	handle->text.len = 0;
+	if (r == 0 && lines.len > 0)
+		folder_choices_request(handle->fs->folders, (const void *)lines.data,
+				       lines.len / sizeof(struct named_choice), &rq, e);
+	buf_deinit(&lines);
+	return rq;
+}
+
+static int open_keep(struct call *call, uint64_t ino, struct handle *handle)
+{
+	return open_writes(handle->flags) ? 0 : text_open(call, ino, handle);
+}
+
+const struct node_ops ops_files_keep = {
+	.revised = true,
+	.render = render_files_keep,
+	.attr = text_attr,
+	.open = open_keep,
+	.read = text_read,
+	.write = write_lines,
+	.flush = handle_flush_line,
+	.take = take_choices,
+};

@@ -20,6 +20,8 @@ static const char readme[] =
     "  cat status/conflicts                     copies of files that two peers have changed\n"
     "  cat status/copies                        how many peers have each folder\n"
     "  echo 2 site > status/copies              sets that number; without a name, for new folders\n"
+    "  echo no site > status/keep               no copy on this machine; also: yes, auto (an "
+    "unlisted file)\n"
     "  rsync -a files/ ~/files-backup/          a copy as ordinary files; files is a link, so keep "
     "the slash\n"
     "\n"

@@ -83,6 +83,7 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/files/rename?path|to", web_post_rename, HTTP_CHANGES },
 	{ "POST", "/web/files/copy?path|to", web_post_copy, HTTP_CHANGES },
 	{ "POST", "/web/files/copies?path|copies", web_post_copies, HTTP_CHANGES },
+	{ "POST", "/web/files/choice?path|choice", web_post_choice, HTTP_CHANGES },
 	{ "POST", "/web/files/rewind?time|allow", web_post_rewind, HTTP_CHANGES | HTTP_BACKUP },
 	{ "POST", "/web/files/rewind/check?time", web_post_rewind_check, HTTP_BACKUP },
 	{ "POST", "/web/files/remove?path", web_post_remove, HTTP_CHANGES, FILES_BODY_MAX },

@@ -1,5 +1,6 @@
 // One file or folder in the view "Files": its row, and what can be done with it.
 import { errorText } from './advice.js';
+import { holderControls } from './choices.js';
 import { openCopies } from './copies.js';
 import { removeAll, rename, restoreAll } from './edits.js';
 import { openHistory } from './history.js';
@@ -12,6 +13,7 @@ import { transfer } from './transfer.js';
 import { copies, size } from './words.js';
 
 const STORING = { failed: ['bad', 'not stored'], open: ['wait', 'being written'], copying: ['wait', 'being copied'], pending: ['wait', 'being stored'] };
+const UNFULFILLED = { yes: ['wait', 'being fetched'], no: ['wait', 'handing over'] };
 const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
 
 /** The colour and the words for an entry that lacks content. An incomplete one may only be waiting for an upload. */
@@ -25,8 +27,8 @@ function lackOf({ missing, unavailable, incomplete, type }) {
 
 /** Whether a name directly in files/ is stored in the cluster. */
 export function storingState(entry) {
-	const { unstored, storing } = entry;
-	const [kind, text] = STORING[storing] ?? lackOf(entry) ?? ['good', 'stored'];
+	const { unstored, storing, keep } = entry;
+	const [kind, text] = STORING[storing] ?? lackOf(entry) ?? (keep?.waits ? UNFULFILLED[keep.choice] : ['good', 'stored']);
 
 	return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
 }
@@ -89,9 +91,10 @@ export function entryRow(place, name) {
 	const note = element('span', { class: 'note' });
 	const more = button(icon('more'), 'quiet', () => openMenu(more, text, actionsOf(place, name, place.listing.entry(name) || {})),
 		{ 'aria-label': `Actions for ${text}`, 'aria-haspopup': 'menu', title: 'Actions' });
-	const cells = Object.fromEntries(['size', ...isTop ? ['copies', 'status'] : [], 'time'].map((key) => [key, element('td', { class: key })]));
+	const cells = Object.fromEntries(['size', ...isTop ? ['holders', 'copies', 'status'] : [], 'time'].map((key) => [key, element('td', { class: key })]));
 	const node = element('tr', { 'data-name': name }, element('td', { class: 'check' }, element('label', {}, check)),
 		element('th', { class: 'name', scope: 'row' }, picture, link, note), Object.values(cells), element('td', { class: 'more' }, more));
+	const showHolders = isTop && holderControls(cells.holders, name);
 	let drawn; // the attributes, as JSON
 
 	/** The link and the buttons are never replaced, so that they keep the focus. */
@@ -113,6 +116,7 @@ export function entryRow(place, name) {
 		update(cells.size, entry.size === undefined || entry.unavailable ? '' : size(entry.size));
 		update(cells.time, time(entry.changed ?? entry.time), entry.machine && element('span', { class: 'muted' }, ` by ${entry.machine}`));
 		if (isTop) {
+			showHolders(entry);
 			update(cells.copies, copiesOf(entry));
 			update(cells.status, storingState(entry));
 		}

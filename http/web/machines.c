@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "cluster/context/options.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/seen.h"
@@ -35,10 +36,10 @@ struct group {
 
 struct machine {
 	struct peerid id;
-	bool holds_no_copies;
-	bool is_silent;    /* It has not reported on a pin that it should hold. */
-	int64_t seen_ns;   /* the time of its last ping */
-	json_int_t wanted; /* the pins that it should hold */
+	enum standing standing; /* It is read once, because that takes a lock. */
+	bool is_silent;         /* It has not reported on a pin that it should hold. */
+	int64_t seen_ns;        /* the time of its last ping */
+	json_int_t wanted;      /* the pins that it should hold */
 	/* The pins that it has not finished. For a silent machine, these are the pins that others
 	 * have changed since its last ping. */
 	struct group lacking;
@@ -77,7 +78,7 @@ static int list_machines(struct tally *tally)
 
 		tally->machines[tally->n_machines++] =
 		    (struct machine){ .id = *id,
-				      .holds_no_copies = cluster_holds_no_copies(cluster, id),
+				      .standing = cluster_standing(cluster, id),
 				      .seen_ns = seen_last_s(cluster, id) * NS_PER_S };
 	}
 	buf_deinit(&members);
@@ -144,7 +145,8 @@ static int count_pin(struct tally *tally, const struct pin_row *row, bool is_fol
 		struct rpc_copy progress;
 		int r;
 
-		if (pin_is_for_all(pin) ? machine->holds_no_copies : !pin_is_for(pin, &machine->id))
+		if (!choice_holds(choices_of_pin(tally->job->cluster, &machine->id, pin),
+				  machine->standing, pin, &machine->id))
 			continue;
 		machine->wanted++;
 		r = cluster_copy_on(tally->job->cluster, tally->txn, row, pin, tally->replies,

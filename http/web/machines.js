@@ -11,7 +11,7 @@ export function machineList() {
 	function show(peers, tally) {
 		const rows = peers.map((peer) => ({
 			peer, machine: tally?.machines[peer.id], noun: tally?.other_pins > 0 ? 'pin' : 'folder',
-			unstored: peer.self && tally ? tally.unstored : [],
+			folders: tally?.folders, unstored: peer.self && tally ? tally.unstored : [],
 		}));
 
 		rows.sort((a, b) => b.peer.self - a.peer.self || nameOf(a.peer).localeCompare(nameOf(b.peer)));
@@ -34,7 +34,7 @@ function label(kind, text) {
 	return element('span', { class: `state ${kind}` }, text);
 }
 
-function stateOf({ peer, machine, noun }) {
+function stateOf({ peer, machine, noun, folders }) {
 	if (!peer.up)
 		return offline(peer, machine?.lacking, noun);
 	if (peer.failing)
@@ -43,7 +43,9 @@ function stateOf({ peer, machine, noun }) {
 		return label('', 'online, no report yet');
 	if (machine.lacking.count > 0)
 		return behind(peer, machine, noun);
-	return [label('good', 'up to date'), machine.wanted === 0 && note('Nothing is allocated to it.')];
+	if (machine.wanted === 0)
+		return [label('good', 'up to date'), note('Nothing is allocated to it.')];
+	return [label('good', 'up to date'), noun === 'folder' && machine.wanted < folders && note(`It keeps ${number(machine.wanted)} of ${count(folders, noun)}.`)];
 }
 
 function offline({ since, maintenance }, lacking, noun) {

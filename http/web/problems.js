@@ -3,7 +3,7 @@
 import { capitalized, simplified } from './advice.js';
 import { restoreEach } from './edits.js';
 import { ask, button, element, openDialog, say } from './page.js';
-import { shown } from './paths.js';
+import { escaped, route, shown } from './paths.js';
 import { json, request } from './peer.js';
 import { openRewind } from './rewind.js';
 import { count, listed, moment, number } from './words.js';
@@ -25,6 +25,7 @@ const ACTIONS = {
 	repin: { name: 'Replace lost copies', run: () => send('POST', 'peers/repin', 'The other peers make the missing copies.') },
 	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
 	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
+	keep: { name: 'Keep it on this machine', run: ({ facts }) => send('POST', route('choice', escaped(facts.name), { choice: 'yes' }), 'This machine will keep it.') },
 	collect: { name: 'Free up space', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'Kubo has deleted what is not pinned.') },
 };
 

@@ -150,6 +150,9 @@ void web_post_copy(struct http_request *rq);
 /* Handles POST /web/files/copies: sets the number of copies of a top-level name. */
 void web_post_copies(struct http_request *rq);
 
+/* Handles POST /web/files/choice: sets whether this peer keeps a top-level name. */
+void web_post_choice(struct http_request *rq);
+
 /* Handles POST /web/files/rewind: sets all folders back to the parameter "time", and replies with
  * the report of that import. "allow" has the same meaning as for POST /web/restore. */
 void web_post_rewind(struct http_request *rq);

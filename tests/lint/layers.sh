@@ -103,6 +103,7 @@ cluster/safety/rights.h
 cluster/shown.h
 cluster/tracker/tracker.h
 folders/copies/copies_line.h
+folders/copies/folder_choices.h
 folders/copies/folder_copies.h
 folders/folders.h
 folders/joining/newcomer_steps.h

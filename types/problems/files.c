@@ -52,6 +52,15 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"{name_count} more names in files/ cannot be stored in the cluster",
 		{ { "; ", "see status/files" } },
 	},
+	[PROBLEM_FOLDER_UNWANTED] = {
+		"folder_unwanted", SEVERITY_WARNING,
+		"no machine is meant to keep files/{name}, so its copies stay where they are, "
+		"and no machine fetches its changes",
+		{ { ". ", "Run this on a machine that has room for it: {command}",
+		    .command = "echo yes {spelling:word} > status/keep", .kind = REMEDY_KEEP } },
+		.page = "no machine is meant to keep {name}, so its copies stay where they are, "
+			"and no machine fetches its changes",
+	},
 	[PROBLEM_NAMES_REMOVED] = {
 		"names_removed", SEVERITY_ALARM,
 		"{name_count} names were removed in files/ since {time}, and can be brought "
