@@ -3,6 +3,7 @@
 
 # kubo_repo FOLDER ADDRESS PORT: creates a repository for an isolated Kubo, unless it exists, and exports
 # the variables with which Kubo uses it. Its API is at ADDRESS and PORT.
+# The filter for loopback keeps tunnels out.
 kubo_repo() {
 	export IPFS_PATH=$1 IPFS_TELEMETRY=off
 	[ ! -d "$IPFS_PATH" ] || return 0
@@ -11,6 +12,7 @@ kubo_repo() {
 		| .Routing.DelegatedRouters = [] | .Ipns.DelegatedPublishers = [] | .Provide.Enabled = false
 		| .Swarm.DisableNatPortMap = true | .Routing.Type = \"none\"
 		| .Addresses.API = \"/ip4/$2/tcp/$3\" | .Addresses.Gateway = \"/ip4/$2/tcp/$(($3 + 1))\"
+		| .Swarm.AddrFilters += [\"/ip4/127.0.0.0/ipcidr/8\"]
 		| .Addresses.Swarm = [\"/ip4/127.0.0.1/tcp/$(($3 + 2))\"]"
 }
 
