@@ -4,6 +4,9 @@
 
 #include "net/connection/yamux.h"
 
+/* Tunnels on one line could raise each other's flight.least_ms in turn, so that stops here. */
+#define RAISED_MAX_MS 600
+
 static uint64_t in_flight(uint32_t credit)
 {
 	return credit < FLIGHT_WINDOW ? FLIGHT_WINDOW - credit : 0;
@@ -16,6 +19,9 @@ static void end_measurement(struct flight *flight, uint64_t now_ms)
 
 	if (flight->least_ms == 0 || took_ms < flight->least_ms)
 		flight->least_ms = took_ms;
+	/* At the lowest limit, a longer time is due to another route or to other traffic. */
+	if (flight->limit == FLIGHT_MIN && flight->measured < 2 * (uint64_t)FLIGHT_MIN)
+		flight->least_ms = MAX(flight->least_ms, MIN(took_ms, RAISED_MAX_MS));
 	fitting = flight->measured * (flight->least_ms + FLIGHT_DELAY_MS) / took_ms;
 	/* A line can pass a short burst faster than a long one, so the limit at most doubles. */
 	fitting = MIN(fitting, 2 * flight->measured);
@@ -44,7 +50,8 @@ void flight_note_sent(struct flight *flight, size_t n, uint32_t credit, uint64_t
 		flight->sent_since += n;
 	} else if (flight->measured > 0) {
 		flight->measured += n;
-	} else if (flight->limit > 0 && n > 0 && in_flight(credit) >= FLIGHT_MIN) {
+	} else if (flight->limit > 0 && n >= FLIGHT_STEP && in_flight(credit) >= FLIGHT_MIN) {
+		/* With fewer new bytes, the credit for older ones could end the measurement. */
 		flight->measured = in_flight(credit);
 		flight->sent_since = 0;
 		flight->began_ms = now_ms;

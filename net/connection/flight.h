@@ -24,7 +24,7 @@ struct flight {
 	/* A measurement began at @began_ms with @measured bytes in flight, unless that is 0.
 	 * @sent_since more bytes have followed. */
 	uint64_t measured, sent_since, began_ms;
-	uint64_t least_ms; /* The shortest measurement, or 0 before the first. */
+	uint64_t least_ms; /* The estimated time without queues, or 0 at first. */
 };
 
 /* Returns how many bytes may be sent now, if the stream has @credit. Call it also whenever credit
