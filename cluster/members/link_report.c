@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define KEY_UP "ipfs_up"
+#define KEY_RELAY "relay"
 #define KEY_GAPS "unreached"
 #define KEY_MORE "unreached_more"
 
@@ -28,11 +29,16 @@ const struct link_gap *link_report_find(const struct link_report *report, const 
 	return NULL;
 }
 
-static bool denies(const struct link_report *report, const struct peerid *peer)
+bool link_report_denies(const struct link_report *report, const struct peerid *peer)
 {
 	const struct link_gap *gap = link_report_find(report, peer);
 
 	return gap && gap->is_missing[LINK_CLUSTER];
+}
+
+bool link_report_refuses_circuits(const struct link_report *report)
+{
+	return report->is_given && !report->has_relay;
 }
 
 bool link_report_is_complete(const struct link_report *report)
@@ -43,7 +49,7 @@ bool link_report_is_complete(const struct link_report *report)
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b)
 {
-	if (denies(of_a, b) || denies(of_b, a))
+	if (link_report_denies(of_a, b) || link_report_denies(of_b, a))
 		return false;
 	return link_report_is_complete(of_a) || link_report_is_complete(of_b) ||
 	       (!of_a->has_more && !of_b->has_more);
@@ -67,6 +73,8 @@ int link_report_write(const struct link_report *report, size_t bytes_max, json_t
 	json_t *gaps = report->n > 0 ? json_array() : NULL;
 	int r = json_object_set_new(ping, KEY_UP, json_boolean(report->is_kubo_up));
 
+	if (report->has_relay)
+		r |= json_object_set_new(ping, KEY_RELAY, json_true());
 	if (report->n > 0)
 		r |= json_object_set_new(ping, KEY_GAPS, gaps);
 	for (size_t i = 0; r == 0 && i < report->n; i++)
@@ -106,6 +114,7 @@ void link_report_read(const json_t *ping, struct link_report *ret)
 
 	*ret = (struct link_report){ .is_given = json_is_boolean(up),
 				     .is_kubo_up = json_is_true(up),
+				     .has_relay = json_is_true(json_object_get(ping, KEY_RELAY)),
 				     .has_more = json_is_true(json_object_get(ping, KEY_MORE)) };
 	json_array_foreach (json_object_get(ping, KEY_GAPS), i, entry)
 		if (read_gap(entry, &gap) && !link_report_find(ret, &gap.peer))

@@ -39,6 +39,7 @@ struct link_report {
 	 * releases of pinfs do not. */
 	bool is_given;
 	bool is_kubo_up; /* the sender's Kubo answers */
+	bool has_relay;  /* the sender takes part in circuits and tunnels (relay_is_enabled) */
 	bool has_more;   /* some members did not fit into the report */
 	size_t n;        /* number of entries in @gaps */
 	struct link_gap gaps[LINK_REPORT_MAX];
@@ -50,6 +51,13 @@ void link_report_add(struct link_report *report, const struct link_gap *gap);
 /* Returns the missing connections to @peer that @report lists, or NULL if it lists none. */
 const struct link_gap *link_report_find(const struct link_report *report,
 					const struct peerid *peer);
+
+/* Returns whether the sender of @report says that it has no connection to the peer @peer. */
+bool link_report_denies(const struct link_report *report, const struct peerid *peer);
+
+/* Returns whether the sender is known to accept no circuits. A Go peer gives no report, and accepts
+ * them. */
+bool link_report_refuses_circuits(const struct link_report *report);
 
 /* Returns whether the report names all members to which its sender has no connection. That is so if
  * the sender gave a report (is_given), and did not truncate it (has_more). */

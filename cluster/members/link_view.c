@@ -5,6 +5,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/others.h"
+#include "cluster/members/relay_rights.h"
 
 #define PROBLEM_LINES_MAX 8
 
@@ -154,7 +155,47 @@ bool link_view_is_apart(const struct cluster *cluster)
 	return apart.found;
 }
 
+/* Returns a member that runs pinfs and is connected to both ends of @fault, or NULL. One that
+ * relays already is preferred. */
+static const struct peerid *common_member(const struct link_view *view,
+					  const struct link_fault *fault)
+{
+	const struct sender *senders = (const void *)view->senders.data;
+	const struct peerid *found = NULL;
+
+	for (size_t i = 0; i < view->senders.len / sizeof(*senders); i++) {
+		const struct peerid *peer = &senders[i].peer;
+
+		if (senders[i].report.is_given && (!found || senders[i].report.has_relay) &&
+		    !concerns(fault, peer) && cluster_is_participant(view->cluster, peer) &&
+		    are_connected(view, peer, fault->from) && are_connected(view, peer, fault->to))
+			found = peer;
+	}
+	return found;
+}
+
+/* Names the members on which fuse.relay would end @fault, if it can. */
+static void add_relay_remedy(const struct link_view *view, const struct link_fault *fault,
+			     struct problems *problems)
+{
+	const struct peerid *needed[3] = { fault->from, fault->to };
+	size_t n = 2;
+
+	if (!relay_is_safe(view->cluster) ||
+	    (fault->kind == LINK_KUBO && !report_of(view, fault->to)->is_given))
+		return;
+	if (link_report_denies(report_of(view, fault->from), fault->to))
+		needed[n++] = common_member(view, fault);
+	for (size_t i = 0; i < n; i++)
+		if (!needed[i] || !cluster_is_participant(view->cluster, needed[i]))
+			return;
+	for (size_t i = 0; i < n; i++)
+		if (link_report_refuses_circuits(report_of(view, needed[i])))
+			problems_add_item(problems, fact_peer("without_relay", needed[i]));
+}
+
 struct fault_report {
+	const struct link_view *view;
 	const struct peerid *self;
 	bool are_own; /* This pass takes the faults between this peer and another one. */
 	struct problems *problems;
@@ -174,14 +215,15 @@ static void add_problem(void *arg, const struct link_fault *fault)
 		problems_add_fact(report->problems, fact_peer("from", fault->from));
 	if (!peerid_equal(fault->to, report->self))
 		problems_add_fact(report->problems, fact_peer("to", fault->to));
+	add_relay_remedy(report->view, fault, report->problems);
 }
 
 void link_view_problems(const struct cluster *cluster, struct problems *problems)
 {
-	struct fault_report report = { .self = &cluster->opt.self,
-				       .are_own = true,
-				       .problems = problems };
 	struct link_view view;
+	struct fault_report report = {
+		.view = &view, .self = &cluster->opt.self, .are_own = true, .problems = problems
+	};
 
 	link_view_init(&view, cluster);
 	link_view_each_fault(&view, add_problem, &report);

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "cluster/members/links_internal.h"
+#include "cluster/members/links_relay.h"
 #include "cluster/members/members.h"
 #include "cluster/members/privacy.h"
 #include "cluster/tracker/kubo_self.h"
+#include "net/relay/relay.h"
 #include "util/clock.h"
 #include "util/pace.h"
 #include "util/timer.h"
@@ -138,8 +140,20 @@ static void set_addresses(struct member_link *link, struct buf *list, struct buf
 	*list = *found;
 }
 
+/* Returns how long the connection @kind may need. A circuit follows only after a failed dial, and a
+ * tunnel after the circuit and a failed dial of Kubo. */
+static int64_t grace_ms(const struct links *links, const struct member_link *link,
+			enum link_kind kind)
+{
+	const bool awaits_circuit = link->search.n_relays > 0;
+	const bool awaits_tunnel = kind == LINK_KUBO && links->relay && link->report.has_relay &&
+				   !link->outages[LINK_CLUSTER].is_open;
+
+	return !link->gives_reports || awaits_circuit || awaits_tunnel ? SLOW_GRACE_MS : GRACE_MS;
+}
+
 /* The member says whether its Kubo answers. */
-static void set_up(struct member_link *link, bool is_up)
+static void set_up(const struct links *links, struct member_link *link, bool is_up)
 {
 	struct outage *outage = &link->outages[LINK_KUBO];
 
@@ -147,8 +161,7 @@ static void set_up(struct member_link *link, bool is_up)
 		note_news(link);
 	link->is_down = !is_up;
 	if (is_up)
-		outage_note_sign(outage, link->heard_ms,
-				 link->gives_reports ? GRACE_MS : SLOW_GRACE_MS);
+		outage_note_sign(outage, link->heard_ms, grace_ms(links, link, LINK_KUBO));
 	else
 		outage_set(outage, false, 0);
 }
@@ -170,7 +183,7 @@ void links_note_id(struct cluster *cluster, const struct rpc_id *id)
 		set_addresses(link, &link->of_id, &found);
 	}
 	if (!link->gives_reports) /* An ID can be older than the last ping. */
-		set_up(link, is_up);
+		set_up(cluster->links, link, is_up);
 	links_call_kubo(cluster);
 }
 
@@ -198,22 +211,21 @@ void links_note_ping(struct cluster *cluster, const struct metric *ping)
 {
 	struct member_link *link = note_heard(cluster, &ping->peer);
 	const struct link_gap *about_us;
-	struct link_report report;
 	json_t *doc;
 
 	if (!link)
 		return;
 	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
-	link_report_read(doc, &report);
+	link_report_read(doc, &link->report);
 	read_node(cluster, link, doc);
 	json_decref(doc);
-	link->gives_reports = report.is_given;
-	if (report.is_given)
-		set_up(link, report.is_kubo_up);
+	link->gives_reports = link->report.is_given;
+	if (link->gives_reports)
+		set_up(cluster->links, link, link->report.is_kubo_up);
 	outage_note_sign(&link->outages[LINK_CLUSTER], link->heard_ms,
-			 report.is_given ? GRACE_MS : SLOW_GRACE_MS);
+			 grace_ms(cluster->links, link, LINK_CLUSTER));
 	/* The member may be unable to dial, and our Kubo may not know that its Kubo restarted. */
-	about_us = link_report_find(&report, &cluster->opt.self);
+	about_us = link_report_find(&link->report, &cluster->opt.self);
 	link->is_doubted = about_us && about_us->is_missing[LINK_KUBO];
 	if (!link->is_down || link->is_doubted)
 		link->again_ms = 0;
@@ -323,7 +335,7 @@ static void make_report(const struct cluster *cluster, struct link_report *ret)
 {
 	struct reporting reporting = { .cluster = cluster, .report = ret };
 
-	*ret = (struct link_report){ .is_given = true };
+	*ret = (struct link_report){ .is_given = true, .has_relay = cluster->links->relay != NULL };
 	for (reporting.rank = 0; reporting.rank < RANKS && !ret->has_more; reporting.rank++)
 		cluster_each_member(cluster, report_member, &reporting);
 }
@@ -421,6 +433,7 @@ void links_tick(struct cluster *cluster)
 			forget(links, link);
 		else if (watch_member(cluster, link, now))
 			wants_signs = true;
+	links_relay_tick(cluster);
 	links_check_stalls(cluster);
 	links_call_kubo(cluster);
 	if (links->is_ping_due || (quiet_ms >= (int64_t)links->n * PING_PACE_MS &&
@@ -443,6 +456,7 @@ void links_free(struct cluster *cluster)
 {
 	if (!cluster->links)
 		return;
+	relay_free(cluster->links->relay);
 	list_each_entry_safe (struct member_link, link, &cluster->links->all, item)
 		forget(cluster->links, link);
 	buf_deinit(&cluster->links->addresses);

@@ -11,12 +11,15 @@
 #include "cluster/members/link_report.h"
 #include "cluster/members/links_stall.h"
 #include "cluster/members/links_tunnel.h"
+#include "cluster/members/relay_search.h"
 #include "util/list.h"
 
 /* Maximum number of watched members. To make room for a further member, the module forgets the
  * untrusted member that has been silent longest. If all are trusted, it forgets the trusted one
  * that has been silent longest. */
 #define LINKS_MAX 1024
+/* Ticks are not exactly a second apart, so work may start this much too early. */
+#define LINK_TICK_SLACK_MS (LINK_PAUSE_MIN_MS / 10)
 
 struct link_call;
 
@@ -30,6 +33,10 @@ struct member_link {
 	 * and restores lost connections at once. So this peer blames a missing connection on a
 	 * closed port sooner than for other members. */
 	bool gives_reports;
+	struct link_report report; /* from the member's last ping */
+	/* The member is connected directly, and relays. It is valid only in links_relay_tick. */
+	bool offers_hop;
+	struct relay_search search;
 	/* The state of each of the two connections while it is missing, indexed by enum
 	 * link_kind. */
 	struct outage outages[LINK_KINDS];
@@ -76,6 +83,7 @@ struct links {
 	/* Owns @n entries of struct member_link, sorted by heard_ms, the oldest first. */
 	struct list all;
 	size_t n;
+	struct relay *relay; /* It is NULL unless relay_is_enabled. */
 
 	/* The poll: a request for Kubo's list of connections. It is running while poll.call is
 	 * set. */
@@ -110,11 +118,10 @@ struct links {
 /* Returns the state of the member @peer, or NULL if that member is not watched. */
 struct member_link *links_find(const struct links *links, const struct peerid *peer);
 
-/* Returns whether work that is planned for @time_ms is due at @now. Ticks are not exactly a second
- * apart, so the work may be slightly early. */
+/* Returns whether work that is planned for @time_ms is due at @now. */
 static inline bool links_has_come(int64_t time_ms, int64_t now)
 {
-	return now + LINK_PAUSE_MIN_MS / 10 >= time_ms;
+	return now + LINK_TICK_SLACK_MS >= time_ms;
 }
 
 /* Returns whether this peer should keep its Kubo connected to the Kubo of the member @link. Returns

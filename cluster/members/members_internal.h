@@ -28,6 +28,7 @@ struct entry {
 	/* The directly connected peer through which the last metric of @peer arrived. Only the
 	 * loop's thread reads it. */
 	struct peerid heard_by;
+	struct peerid relay;              /* the relay of the connection, or empty */
 	uint64_t rtt_ms;                  /* round-trip time; 0 if unknown */
 	char agent[128];                  /* name and version of the peer's program */
 	struct buf id;                    /* the peer's last ID document, encoded */

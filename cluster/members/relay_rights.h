@@ -1,9 +1,10 @@
 /*
  * Decides who may use the relay of this peer and the tunnel to its Kubo. Both lead around
- * firewalls, so one rule serves both, in each direction. See "Relays" in docs/dev/network.md.
+ * firewalls, so one rule serves both, in each direction. See "Choice of a relay" in
+ * docs/dev/network.md.
  *
- * The module has no state. It runs on the loop's thread after cluster_start, but any thread may call
- * relay_is_safe and relay_is_enabled.
+ * The module has no state. It runs on the loop's thread after cluster_start, but any thread may
+ * call relay_is_safe and relay_is_enabled.
  */
 #pragma once
 

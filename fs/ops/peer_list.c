@@ -17,6 +17,7 @@
 
 #define ITEMS_MAX 8  /* A field has at most so many items, and then "...". */
 #define WIDTH_MAX 48 /* A longer field does not widen its column. */
+#define VIA "via:"   /* In the state, this precedes the name of the relay. */
 
 enum column {
 	COLUMN_NAME,
@@ -75,14 +76,16 @@ static void add_item(struct table *table, struct row *row, enum column column, c
 static void add_name(struct table *table, struct row *row, enum column column,
 		     const struct peerid *peer)
 {
-	char name[PEER_NAME_MAX], word[4 * PEER_NAME_MAX] = "";
-	size_t n = 0;
+	char name[PEER_NAME_MAX], word[sizeof(VIA) + 4 * PEER_NAME_MAX];
+	size_t n = (size_t)snprintf(word, sizeof(word), "%s", column == COLUMN_STATE ? VIA : "");
 
 	cluster_peer_name(table->cluster, peer, name);
+	if (!name[0] && column != COLUMN_NAME)
+		peerid_format(peer, name);
 	for (const char *at = name; *at; at++)
 		n += (size_t)snprintf(word + n, sizeof(word) - n,
 				      strchr(" ,", *at) ? "\\x%02x" : "%c", *at);
-	add_item(table, row, column, n == 0 && column == COLUMN_FROM ? peerid_text(peer).s : word);
+	add_item(table, row, column, word);
 }
 
 static void note_metric(void *arg, const struct metric *metric)
@@ -107,9 +110,15 @@ static void add_free_space(struct table *table, struct row *row)
 	add_item(table, row, COLUMN_FREE, text);
 }
 
+static void note_relay(void *arg, const struct member *member)
+{
+	*(struct peerid *)arg = member->relay;
+}
+
 static void add_state(struct table *table, struct row *row, bool is_up)
 {
 	const struct peerid *peer = &row->peer;
+	struct peerid relay = { 0 };
 
 	add_item(table, row, COLUMN_STATE, is_up ? "up" : "down");
 	if (cluster_away_until(table->cluster, peer) > 0)
@@ -123,6 +132,9 @@ static void add_state(struct table *table, struct row *row, bool is_up)
 			 cluster_has_peerset(table->cluster) ? "no-member" : "untrusted");
 	if (link_view_lacks_kubo(&table->links, peer))
 		add_item(table, row, COLUMN_STATE, "no-kubo");
+	cluster_find_member(table->cluster, peer, note_relay, &relay);
+	if (relay.len > 0)
+		add_name(table, row, COLUMN_STATE, &relay);
 }
 
 /* ---- rows ---- */

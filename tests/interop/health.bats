@@ -203,7 +203,7 @@ kubos_run() {
 	EOF
 	on 11 ip route add $outside via "$(host_ip 6)"
 	on 12 ip route add unreachable "$(host_ip 6)"
-	ours_init 6
+	ours_init 6 '.fuse.relay = false'
 	ours_init 11
 	ours_init 12
 	peers_know 6 11

@@ -16,6 +16,11 @@
 #define ADD_ADDRESS                                                                                \
 	"if a running machine of the cluster is not in peers/list, write an address from its "     \
 	"peers/self to peers/add here"
+#define SET_RELAY                                                                                  \
+	"; or ",                                                                                   \
+	    "set fuse.relay to true in service.json on {without_relay}, and restart pinfs there "  \
+	    "(it must be later than 0.2.0), so that the existing connections carry this one",      \
+	    .when = "without_relay"
 
 /* clang-format off */
 const struct problem_type problem_types_of_network[PROBLEM_NR] = {
@@ -193,7 +198,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ",
 		    "open this TCP port in the firewall of that machine; if both are behind "
 		    "NAT, forward the port on the router of one, and add the address of that "
-		    "router to its cluster.announce_multiaddress" } },
+		    "router to its cluster.announce_multiaddress" },
+		  { SET_RELAY } },
 	},
 	[PROBLEM_KUBO_PORT_CLOSED] = {
 		"kubo_port_closed", SEVERITY_ERROR,
@@ -203,7 +209,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ",
 		    "open this TCP port in the firewall of that machine, or forward it on its "
 		    "router if it is behind NAT, and check that Addresses.Swarm of that Kubo "
-		    "has it; one direction is enough" } },
+		    "has it; one direction is enough" },
+		  { SET_RELAY } },
 	},
 	[PROBLEM_MORE_PORTS_CLOSED] = {
 		"more_ports_closed", SEVERITY_ERROR,

@@ -90,6 +90,11 @@ bool host_is_reached(const struct host *h)
 	return fix_net.reached;
 }
 
+bool host_relay_of(const struct host *h, const struct peerid *id, struct peerid *ret)
+{
+	return false;
+}
+
 bool host_is_here(const struct host *h, const struct peerid *id)
 {
 	return fix_net.here;
