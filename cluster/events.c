@@ -12,6 +12,7 @@
 #include "cluster/members/newcomer.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/members/privacy.h"
+#include "cluster/members/renames.h"
 #include "cluster/members/seen.h"
 #include "cluster/members/supply.h"
 #include "cluster/members/trust.h"
@@ -181,8 +182,10 @@ static void on_holes_changed(void *arg)
 static enum choice choice_of(void *arg, const struct pin *pin)
 {
 	const struct cluster *cluster = arg;
+	const enum choice inherited = renames_note(cluster, pin);
 
-	return choices_of_pin(cluster, &cluster->opt.self, pin);
+	return inherited != CHOICE_AUTO ? inherited
+					: choices_of_pin(cluster, &cluster->opt.self, pin);
 }
 
 struct tracker_events events_of_tracker(struct cluster *cluster)

@@ -367,6 +367,17 @@ static struct seen_actor *next_to_forget(struct version_vector *vector, uint64_t
 	return oldest;
 }
 
+uint64_t version_vector_founder(const struct version_vector *vector)
+{
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const uint64_t actor = vector->seen[i].last.actor;
+
+		if (is_founder(actor) || actor_kind(actor) == ACTOR_ORIGIN)
+			return actor;
+	}
+	return first_edit(vector).actor;
+}
+
 void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit)
 {
 	const size_t room = limit - !version_vector_find(vector, actor);

@@ -102,6 +102,10 @@ bool version_vector_is_stamped(const struct version_vector *vector);
  * made. The version vector then has an actor of the kind ACTOR_ORIGIN. */
 bool version_vector_has_origin(const struct version_vector *vector);
 
+/* Returns an actor of the non-empty @vector that later versions do not forget: an origin or a
+ * founder, or else the actor with the earliest edit. */
+uint64_t version_vector_founder(const struct version_vector *vector);
+
 /* Returns the entry of @actor in the version vector, or NULL if there is none. */
 const struct seen_actor *version_vector_find(const struct version_vector *vector, uint64_t actor);
 

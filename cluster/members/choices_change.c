@@ -8,6 +8,7 @@
 #include "cluster/context/state_file.h"
 #include "cluster/members/choices_internal.h"
 #include "cluster/members/members.h"
+#include "cluster/members/renames.h"
 #include "util/json_write.h"
 #include "util/pace.h"
 #include "util/path.h"
@@ -218,9 +219,12 @@ struct cluster_request *choices_request(const struct named_choice *changes, size
 void choices_start(struct cluster_request *rq)
 {
 	const struct named_choice *changes = rq->choose.changes;
-	const int r = choices_set(rq->cluster, changes, rq->choose.n, &rq->error);
 	struct buf more = BUF_INIT(0);
+	int r;
 
+	renames_tick(rq->cluster);
+	r = choices_set(rq->cluster, changes, rq->choose.n, &rq->error);
+	renames_tick(rq->cluster);
 	for (size_t i = 0; i < rq->choose.n; i++) {
 		buf_reset(&more);
 		if (json_print(&more, "\"name\":%s,\"choice\":%s", changes[i].name,
