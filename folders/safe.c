@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cluster/members/choices.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/replicas/no_copies_self.h"
@@ -52,12 +53,15 @@ struct safe {
 
 /* ---- the statuses of a version ---- */
 
-/* Returns whether the pin is meant for all peers or is allocated to this one, but no holder has
- * reported a status. This peer then declines the pin. */
+/* Returns whether the pin is meant for all peers or is allocated to this one or to one with the
+ * choice `no`, but no holder has reported a status. This peer is then no holder either. */
 static bool lacks_holders(const struct cluster *cluster, const struct pin *pin, uint32_t statuses)
 {
-	return pin_is_for(pin, &cluster->opt.self) &&
-	       (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
+	bool may_keep = pin_is_for(pin, &cluster->opt.self);
+
+	for (size_t i = 0; i < pin->n_allocations; i++)
+		may_keep |= choices_of_pin(cluster, &pin->allocations[i], pin) == CHOICE_NO;
+	return may_keep && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
 }
 
 /* Returns whether this peer holds @pin, and is about to compare its pins with a running Kubo, as

@@ -25,6 +25,7 @@
 #define KEY_END PREFIX "end"
 #define KEY_PENDING PREFIX "pending"
 #define KEY_DATED PREFIX "dated"
+#define KEY_MINIMUM PREFIX "minimum"
 
 #define DIGITS_MAX 18 /* so that a number fits into int64_t, also with a time added */
 
@@ -299,10 +300,34 @@ int version_info_set_copies_time(struct pin *pin, int64_t time)
 	return edit_end(&editor);
 }
 
+int version_info_lower_minimum(struct pin *pin, int32_t copies)
+{
+	const int32_t former = pin->replication_min;
+	struct editor editor;
+
+	if (copies >= former)
+		return 0;
+	pin->replication_min = copies;
+	if (!has_own_keys(pin) || pin_find_metadata(pin, KEY_MINIMUM))
+		return 0;
+	editor = edit_begin(pin, 1);
+	set_number(&editor, KEY_MINIMUM, (uint64_t)former);
+	return edit_end(&editor);
+}
+
+static void restore_minimum(struct pin *pin)
+{
+	const int64_t former = read_number(pin, KEY_MINIMUM);
+
+	if (former > 0 && former > pin->replication_min && former <= pin->replication_max)
+		pin->replication_min = (int32_t)former;
+}
+
 int version_info_clear(struct pin *pin)
 {
 	struct editor editor = edit_begin(pin, 0);
 
+	restore_minimum(pin);
 	drop(&editor, NULL);
 	drop(&editor, VERSION_REPLACED_KEY);
 	return edit_end(&editor);
@@ -310,8 +335,9 @@ int version_info_clear(struct pin *pin)
 
 int version_info_revive(struct pin *pin)
 {
-	static const char *const keys[] = { VERSION_REPLACED_KEY, KEY_END, KEY_PENDING, KEY_DATED,
-					    KEY_SHRUNK };
+	static const char *const keys[] = { VERSION_REPLACED_KEY, KEY_END,
+					    KEY_PENDING,          KEY_DATED,
+					    KEY_SHRUNK,           KEY_MINIMUM };
 	struct version_info info;
 	struct editor editor;
 
@@ -319,6 +345,7 @@ int version_info_revive(struct pin *pin)
 	pin->expire_at = PIN_TIME_UNSET;
 	if (!version_is_made(&info) && !pin_find_metadata(pin, VERSION_VECTOR_KEY))
 		return version_info_clear(pin);
+	restore_minimum(pin);
 	editor = edit_begin(pin, 0);
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		drop(&editor, keys[i]);

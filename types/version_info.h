@@ -236,6 +236,11 @@ int64_t version_info_copies_time(const struct pin *pin);
  */
 int version_info_set_copies_time(struct pin *pin, int64_t time);
 
+/* Lowers the replication_factor_min of the earlier version @pin to at most @copies. The metadata
+ * keeps the former minimum, which version_info_clear and version_info_revive put back, so that the
+ * folder does not lose its number if a present version is made from @pin. Returns 0 or -ENOMEM. */
+int version_info_lower_minimum(struct pin *pin, int32_t copies);
+
 /* Removes the metadata key "replaced" and all keys that begin with "pinfs.". Returns 0 or
  * -ENOMEM. */
 int version_info_clear(struct pin *pin);

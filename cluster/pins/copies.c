@@ -19,6 +19,7 @@ struct copies {
 		struct peerid peer;
 		struct bloom *present;
 	} v[COPIES_PEERS_MAX];
+	bool is_unanswered;
 
 	void (*done)(void *arg, struct copies *ret);
 	void *arg;
@@ -47,6 +48,9 @@ static void copies_on_done(void *arg, struct survey_peer *peers, size_t n)
 {
 	struct copies *copies = arg;
 
+	copies->is_unanswered = n > 0;
+	for (size_t i = 0; i < n; i++)
+		copies->is_unanswered &= peers[i].end == SURVEY_FAILED && !peers[i].lacks_method;
 	copies->done(copies->arg, copies);
 }
 
@@ -77,6 +81,11 @@ void copies_ask(struct cluster *cluster, void (*done)(void *arg, struct copies *
 	}
 	if (r < 0)
 		done(arg, copies);
+}
+
+bool copies_are_unanswered(const struct copies *copies)
+{
+	return copies && copies->is_unanswered;
 }
 
 void copies_free(struct copies *copies)

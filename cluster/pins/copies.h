@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "types/cid.h"
@@ -25,6 +26,9 @@ struct copies;
  * snapshot is NULL if out of memory; the caller frees it with copies_free. Runs on the loop's
  * thread. */
 void copies_ask(struct cluster *cluster, void (*done)(void *arg, struct copies *ret), void *arg);
+
+/* Returns whether members were asked, and none of them has answered. @copies may be NULL. */
+bool copies_are_unanswered(const struct copies *copies);
 
 /* Frees the snapshot @copies, which may be NULL. */
 void copies_free(struct copies *copies);

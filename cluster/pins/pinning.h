@@ -44,6 +44,27 @@ int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg
  *    of 2 to 3. */
 void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *pin);
 
+/*
+ * Replaces each allocation of @pin whose peer has the choice `no`, or is @giver, by a taker
+ * (candidates.h). @giver may be NULL. Offline holders stay. So do the timestamp and the expiry,
+ * which order the versions of a folder and end them.
+ *
+ * If there are too few takers, the remaining live holders decide:
+ * - If they reach the pin's minimum, the allocations are dropped.
+ * - For an earlier version, one of them suffices, and the minimum falls.
+ * - Otherwise the allocations stay, so that their peers pass them on when a taker appears.
+ *
+ * Returns 1 if @pin has changed, 0 if not, or -ENOMEM.
+ */
+int pinning_pass_on(const struct candidates_view *candidates, const struct peerid *giver,
+		    struct pin *pin);
+
+/* Returns whether @peer gives its allocation of @pin away by pinning_pass_on. It does with the
+ * choice `no`. An on-demand peer also does for a version, for which it may have had `yes`. A peer
+ * that is out of service does not, since its pins must not wait for offline holders. */
+bool pinning_is_passed_on(const struct candidates_view *candidates, const struct pin *pin,
+			  const struct peerid *peer);
+
 /* Reallocates the pin of @cid. The goal depends on @drained:
  * - If @drained is NULL, the function replaces offline holders as needed, and adds copies up to the
  *   pin's maximum.

@@ -20,6 +20,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/context/peer_list.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/members.h"
 #include "cluster/pins/candidates.h"
@@ -56,7 +57,7 @@ struct balance {
 	uint64_t kept[AT_ONCE];
 	size_t n_kept;
 	/* The remaining fields describe the pin that is being moved. */
-	struct pin pin; /* Its strings are invalid once the transaction has ended. */
+	struct pin pin; /* Of its strings, only the name outlasts the transaction. */
 	uint64_t serial;
 	struct peer_entry *to;
 	int64_t size;
@@ -250,6 +251,7 @@ static struct cluster_request *choose_peer(struct cluster *cluster,
 	const struct pin *pin = &balance->pin;
 	struct peerid *others = calloc(all->n_members + 1, sizeof(*others)), *chosen = NULL;
 	struct alloc_request rq = { .cid = &pin->cid,
+				    .pin = pin,
 				    .max = (int32_t)pin->n_allocations,
 				    .holders = pin->allocations,
 				    .n_holders = pin->n_allocations,
@@ -260,7 +262,7 @@ static struct cluster_request *choose_peer(struct cluster *cluster,
 	if (!others)
 		return NULL;
 	others[rq.n_excluded++] = cluster->opt.self;
-	for (size_t i = 0; i < all->n_peers; i++)
+	for (size_t i = 0; i < all->n_members; i++)
 		if (!peerid_is_among(pin->allocations, pin->n_allocations, &all->peers[i].peer) &&
 		    !has_room(cluster, &all->peers[i].peer, balance->size))
 			others[rq.n_excluded++] = all->peers[i].peer;
@@ -334,6 +336,7 @@ static bool may_move(const struct cluster *cluster, const struct store_txn *txn,
 
 	return pinning_has_copies(pin) && pin->type == PIN_TYPE_DATA &&
 	       peerid_is_among(pin->allocations, pin->n_allocations, &cluster->opt.self) &&
+	       choices_of_pin(cluster, &cluster->opt.self, pin) == CHOICE_AUTO &&
 	       status_get(txn, row->serial, &status) == 0 && status.status == STATUS_PINNED;
 }
 
@@ -342,6 +345,7 @@ static bool may_move(const struct cluster *cluster, const struct store_txn *txn,
 static int select_pin(struct cluster *cluster, const struct store_txn *txn)
 {
 	struct balance *balance = cluster->balance;
+	struct pin_text *name = &balance->pin.name;
 	struct pinset_iter iter;
 	struct pin_row row;
 	int r = pinset_iter_serials(txn, balance->after, &iter);
@@ -354,7 +358,8 @@ static int select_pin(struct cluster *cluster, const struct store_txn *txn)
 			break;
 		balance->after = balance->serial = row.serial;
 		r = pinset_decode(&row, &balance->pin, NULL) == 0 &&
-		    may_move(cluster, txn, &row, &balance->pin);
+		    may_move(cluster, txn, &row, &balance->pin) &&
+		    pin_copy_text(&balance->pin, name, name->p, name->n) == 0;
 	}
 	pinset_iter_end(&iter);
 	return r;

@@ -52,7 +52,9 @@ struct repins {
 	 * the pinset has changed, or the last pass found pins that have too few copies or are still
 	 * moving away from an ipfs-cluster-service peer. */
 	uint64_t again_ms;
-	bool has_errors; /* Some pins have the status pin_error on this peer. */
+	uint64_t choices; /* choices_version when repin.c last checked whether a pass is due */
+	bool may_owe;     /* This peer may have pins to pass on (replicas_scan.passes_on). */
+	bool has_errors;  /* Some pins have the status pin_error on this peer. */
 	/* The time of the next pass that moves pins away from this peer. Which pins that pass moves
 	 * depends on this peer:
 	 * - All of its pins, if it is not supposed to hold copies (fuse.on_demand, peers/remove).

@@ -5,7 +5,7 @@
  * The holders of a pin are the peers to which the pin is allocated. Each holder that is up counts
  * as one live copy. So does a holder that is down but is expected back: one that is in maintenance,
  * or that went down only recently. But if a user has requested the scan, a holder that is down
- * counts only if it is in maintenance.
+ * counts only if it is in maintenance. A peer with the choice `no` never counts.
  */
 #pragma once
 
@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/name.h"
 #include "types/peerid.h"
 #include "types/problem.h"
 
@@ -31,6 +32,9 @@ struct cluster_replicas {
 	uint64_t lacking; /* Number of pins with too few live copies. */
 	/* How many of the @lacking pins cannot be repaired, because too few peers are up. */
 	uint64_t too_few;
+	/* One of the @lacking pins is allocated to a member that has the choice `no` for this name.
+	 * It is empty if there is no such pin. */
+	char declined[NAME_FOLDER_MAX + 1];
 	/* Number of pins that were reallocated, but still list an old holder that runs
 	 * ipfs-cluster-service. Such a holder unpins as soon as it loses its allocation, so the pin
 	 * lists it until the new holders have the content. pins/go_peers.h has the details. */

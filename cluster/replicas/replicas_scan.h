@@ -44,10 +44,14 @@ struct replicas_scan {
 	struct peerid drained;
 	/* Two options that make the scan also list pins that are allocated to this peer, so that
 	 * the caller can move them to other peers:
-	 * - @gives_all lists all these pins. The caller sets it if this peer should hold no copies.
+	 * - @gives_all lists those that it declines. The caller sets it if this peer should hold no
+	 * copies.
 	 * - @gives_failed lists only the pins that this peer has repeatedly failed to pin. It skips
 	 *   a pin that this peer has already moved away once (replicas_mark_passed_on). */
 	bool gives_all, gives_failed;
+	/* The scan lists the pins that this peer can give away by pinning_pass_on. The two options
+	 * above do not apply to such pins. */
+	bool passes_on;
 	/* This peer wants to leave the raft cluster once @gives_all has moved its pins. */
 	bool leaves;
 	/* Result: this peer cannot leave yet, because it still has allocations, or content that
@@ -78,9 +82,11 @@ struct replicas_scan {
 	/* The pins to reallocate that the last part has found. */
 	struct replicas_move {
 		struct cid cid;
-		/* True if this peer gives its own allocation away (@gives_all, @gives_failed).
-		 * False if the pin lacks copies, or moves away from @drained. */
-		bool is_own;
+		enum move_reason {
+			MOVE_WANTED,    /* The pin lacks copies, or moves away from @drained. */
+			MOVE_GIVEN,     /* See @gives_all and @gives_failed. */
+			MOVE_PASSED_ON, /* See @passes_on. */
+		} reason;
 	} moves[REPLICAS_FOUND_MAX];
 	size_t n_moves;
 	struct pin pin; /* Scratch memory for the pin that is being examined. */
@@ -100,7 +106,7 @@ int replicas_scan(struct replicas_scan *scan);
 /*
  * Records in the store which of its failed pins this peer has moved to other peers. Later scans do
  * not move these pins again; otherwise a pin that no peer can fetch would circulate forever. The
- * function examines the entries of scan->moves with `is_own`, and skips a pin that still has the
+ * function examines the entries of scan->moves with MOVE_GIVEN, and skips a pin that still has the
  * status `pin_error`, since that pin has not moved.
  *
  * Call it on the writer thread, after reallocating the pins in scan->moves, if scan->gives_failed

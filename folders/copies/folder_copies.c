@@ -263,6 +263,12 @@ static int read_present(const struct store_txn *txn, const char *shown, struct f
 	return r < 0 ? r : found_read(txn, &cid, ret, e);
 }
 
+/* Returns the end of a message about too few peers. */
+static const char *choices_hint(const struct candidates_view *view)
+{
+	return view->choice_of ? "; a peer with \"no\" in its status/keep does not count" : "";
+}
+
 /* Sets @item to the pin @from with the number of copies in @setting, and allocates as many members
  * as are available. A member that is no longer allocated keeps its copy until the others have
  * theirs (cluster/replicas/handover.c). */
@@ -282,6 +288,11 @@ static int place(struct cluster_request *rq, const struct pin *from, struct sett
 				  &item->pin, e);
 	item->as_it_was = true;
 	pin_deinit(&wanted);
+	if (r == 0 && setting.copies > 0 && item->pin.n_allocations == 0)
+		return err_set(
+		    e, -ENOSPC,
+		    "no peer can hold a copy at the moment: see peers/list for the reason%s",
+		    choices_hint(cluster_change_of(rq)->candidates));
 	return r;
 }
 
@@ -302,10 +313,6 @@ int folder_copies_apply(struct folders *folders, struct cluster_request *rq,
 	pthread_mutex_unlock(&folders->lock);
 	if (setting.copies == 0)
 		return 0;
-	if (setting.copies > 0 && cluster_change_of(rq)->candidates->n_peers == 0)
-		return err_set(
-		    e, -ENOSPC,
-		    "no peer can hold a copy at the moment: see peers/list for the reason");
 	item->pin.type = PIN_TYPE_DATA;
 	item->pin.max_depth = PIN_DEPTH_RECURSIVE;
 	return place(rq, &item->pin, setting, item, e);
@@ -332,17 +339,21 @@ struct copies_change {
 static int check_members(const struct candidates_view *view, const struct command *command,
 			 const struct pin *pin, struct err *e)
 {
-	size_t n = view->n_peers;
+	char name[NAME_MAX + 1];
+	/* @pin is empty if the folder has no version yet. */
+	const struct pin named = { .name = { name, name_of_shown(command->name, name) } };
+	size_t n = candidates_count_takers(view, &named);
 
 	for (size_t i = 0; i < pin->n_allocations; i++)
-		n += candidates_keeps(view, &pin->allocations[i]) &&
-		     !candidates_has_peer(view, &pin->allocations[i]);
+		n += candidates_keeps_pin(view, pin, &pin->allocations[i]) &&
+		     !candidates_is_taker(view, pin, candidates_find(view, &pin->allocations[i]));
 	if (command->setting.copies <= (int64_t)n)
 		return 0;
-	return err_set(e, -ENOSPC,
-		       "files/%s cannot have %d copies: %zu of the peers can hold one now. Write a "
-		       "lower number or \"all\", or see peers/list for peers that are down or full",
-		       command->name, command->setting.copies, n);
+	return err_set(
+	    e, -ENOSPC,
+	    "files/%s cannot have %d copies: %zu of the peers can hold one now. Write a "
+	    "lower number or \"all\", or see peers/list for peers that are down or full%s",
+	    command->name, command->setting.copies, n, choices_hint(view));
 }
 
 static int check_order(struct cluster_request *rq, struct order *order, const struct found *present,

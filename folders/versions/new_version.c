@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
+#include "cluster/pins/pinning.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/copies/unshared.h"
 #include "folders/internal.h"
@@ -128,6 +130,26 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 		   : version_vector_write(pin, build->vector);
 }
 
+/* Adapts the allocations that @pin has inherited from @from to the choices of the members. This
+ * never fails for lack of peers, so that the folder stays writable. */
+static int follow_choices(const struct candidates_view *candidates, const struct pin *from,
+			  struct pin *pin)
+{
+	struct pin inherited;
+	int r = pinning_pass_on(candidates, NULL, pin);
+
+	if (r < 0 || pin->replication_min == from->replication_min ||
+	    candidates_is_stranded(candidates, pin))
+		return r < 0 ? r : 0;
+	/* @from is an earlier version whose minimum had fallen, so @pin needs more holders. */
+	pin_init(&inherited);
+	r = pin_copy(&inherited, pin);
+	if (r == 0)
+		r = pinning_place(candidates, NULL, &inherited, &inherited, pin, NULL);
+	pin_deinit(&inherited);
+	return r;
+}
+
 static int add_present(const struct version_build *build)
 {
 	struct cluster_request *rq = build->superseding.rq;
@@ -145,9 +167,11 @@ static int add_present(const struct version_build *build)
 		r = next_timestamp(build, &pin->timestamp);
 	if (r == 0)
 		r = write_keys(build, pin);
-	return r < 0 || found_exists(options)
-		   ? r
-		   : folder_copies_apply(build->folders, rq, item, build->superseding.e);
+	if (r < 0)
+		return r;
+	if (found_exists(options))
+		return follow_choices(cluster_change_of(rq)->candidates, &options->pin, pin);
+	return folder_copies_apply(build->folders, rq, item, build->superseding.e);
 }
 
 /* Returns the mtime for files that store none: the time that files/ has shown for them in the pin

@@ -148,3 +148,24 @@ is_in_kubos() {
 	is_refused 1 '2\n' "Read-only file system" "follower mode"
 	has_default 1 null
 }
+
+@test "a choice follows a rename, and a folder with a number waits for a taker" {
+	ours_start 1
+	ours_start 2
+	share photos a:1
+	wait_for 20 set_copies 1 '2 photos\n'
+	wait_for 30 has_factors 2 2 photos
+	# With all 256 choices in use, the old name gives its place to the new one.
+	seq -f 'no unused%g' 255 >"$(mnt 2)/status/keep"
+	echo no photos >"$(mnt 2)/status/keep"
+	wait_for 30 grep -F 'echo all photos > status/copies' "$(mnt 2)/health/problems"
+	cp -r "$(mnt 1)/files/photos" "$(mnt 1)/files/copy"
+	mv "$(mnt 1)/files/photos" "$(mnt 1)/files/pictures"
+	wait_for 30 grep -x 'no pictures' "$(mnt 2)/status/keep"
+	wait_for 30 has_copies 1 2/2 copy
+	[ "$(grep -v unused "$(mnt 2)/status/keep")" = 'no pictures' ]
+	has_factors 2 2 pictures
+	echo 1 pictures >"$(mnt 2)/status/copies"
+	wait_for 30 has_copies 2 1/1 pictures
+	kubo_pins 1 "$(present 2 pictures .cid)"
+}

@@ -8,19 +8,24 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"pins with fewer live copies than replication_factor_min: {pins}{if peer}; down "
 		"or unknown: {peer}{end}{if many_peers} and many more{end}{if other_peers} and "
 		"{other_peers} more{end}{if too_few_peers}; there are not enough live peers to "
-		"pin them{end}{if reallocating}; they are being reallocated{end}",
+		"pin them{end}{if reallocating}; they are being reallocated{end}{if declined}; a "
+		"holder has given up files/{declined} in its status/keep{end}",
 		{ { ": ", "start or add peers", .when = "too_few_peers" },
 		  { "; ",
 		    "{if peer}start these peers, or reallocate the pins{end}{unless peer}to "
 		    "reallocate them{end}: {command}",
 		    .command = "echo 1 > peers/repin",
 		    .page = "{if peer}start these peers, or {end}replace the lost copies",
-		    .when = "needs_repin", .kind = REMEDY_REPIN } },
+		    .when = "needs_repin", .kind = REMEDY_REPIN },
+		  { "; ", "or ask only for copies on the machines that want the folder: {command}",
+		    .command = "echo all {declined:word} > status/copies",
+		    .page = "or choose fewer copies for that folder", .when = "declined" } },
 		.page = "pins with too few copies: {pins}{if peer}; down or unknown: "
 			"{peer}{end}{if many_peers} and many more{end}{if other_peers} and "
 			"{other_peers} more{end}{if too_few_peers}; there are not enough live "
 			"peers to pin them{end}{if reallocating}; they are being "
-			"reallocated{end}",
+			"reallocated{end}{if declined}; a machine has given up the folder "
+			"{declined}{end}",
 	},
 	[PROBLEM_NO_HOLDER] = {
 		"no_holder", SEVERITY_WARNING,
