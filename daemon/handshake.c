@@ -10,6 +10,7 @@
 #include "ipfs/swarm_key.h"
 #include "net/host/host.h"
 #include "net/host/targets.h"
+#include "net/relay/tunnel.h"
 #include "net/rpc/gorpc.h"
 #include "types/reach.h"
 #include "types/rpc_types.h"
@@ -34,7 +35,8 @@ const char *handshake_advice(const struct err *why, bool is_invited)
 {
 	if (why->cause != ERR_OTHER_SECRET)
 		return "Check that the peer runs, and that no firewall closes this port. If it "
-		       "is behind NAT, join through another peer";
+		       "is behind NAT, join through a member with an open port, or forward "
+		       "the port and set cluster.announce_multiaddress there";
 	return is_invited ? "The secret differs from that of the invitation: ask for a new one"
 			  : "The secret differs: join with the line that cat peers/invite prints "
 			    "in the mount of that peer";
@@ -161,6 +163,8 @@ static void on_id(void *arg, const uint8_t *data, size_t n)
 			quote_line(id.peername.p, id.peername.n, result->name,
 				   sizeof(result->name));
 		add_kubo_targets(attempt, &id.ipfs, &remote);
+		result->offers_tunnel =
+		    host_speaks(attempt->host, &attempt->invitation->peer, TUNNEL_PROTOCOL);
 		result->kubo_lacks_key = lacks_key(&id.ipfs);
 	}
 	bump_free_all(memory.chunks);
@@ -188,7 +192,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 	int r;
 
 	if (status < 0) {
-		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the peer: %.330s. %s",
+		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the peer: %.280s. %s",
 			why->msg, handshake_advice(why, true));
 		finish(attempt);
 		return;

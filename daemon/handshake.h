@@ -23,6 +23,7 @@ struct handshake {
 	uint16_t port;
 	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if no port is known. */
 	bool reaches_kubo;  /* True if a TCP connection to the member's Kubo has succeeded. */
+	bool offers_tunnel; /* True if the member passes connections on to its Kubo. */
 	/* True if the member's Kubo is known to run without a swarm key, the key of a private IPFS
 	 * network. The evidence is a QUIC address, which Kubo cannot use in a private
 	 * network. */

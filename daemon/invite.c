@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "cluster/members/members_json.h"
+#include "cluster/members/others.h"
 #include "cluster/members/privacy.h"
+#include "cluster/members/seen.h"
 #include "daemon/first_start.h"
 #include "types/invitation.h"
 #include "types/reach.h"
@@ -78,6 +80,19 @@ static int set_addresses(struct cluster *cluster, struct invitation *invitation,
 	return 0;
 }
 
+static void set_contacts(struct cluster *cluster, struct invitation *invitation)
+{
+	struct cluster_network net;
+	struct peerid peer;
+
+	if (!cluster_network(cluster, &net))
+		return;
+	for (size_t i = 0; i < net.n_contacts && i < INVITATION_CONTACTS_MAX; i++)
+		if (multiaddr_peerid(&net.contacts[i], &peer) == 0 &&
+		    seen_takes_part(cluster, &peer))
+			invitation->contacts[invitation->n_contacts++] = net.contacts[i];
+}
+
 static int set_crdt(const struct config *config, size_t n_trusted, struct invitation *invitation,
 		    struct err *e)
 {
@@ -128,6 +143,7 @@ int invite_render(const struct config *config, size_t n_trusted, struct cluster 
 	invitation->is_private = privacy_is_private(cluster);
 	invitation->merges = config->fs.merge;
 	invitation->peer = config->identity.id;
+	set_contacts(cluster, invitation);
 	r = set_addresses(cluster, invitation, e);
 	if (r == 0 && !invitation->is_raft)
 		r = set_crdt(config, n_trusted, invitation, e);

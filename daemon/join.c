@@ -206,23 +206,64 @@ static int inspect_peer(struct join *join, struct err *e)
 
 /* ---- joining ---- */
 
-static void print_reached(const struct handshake *member)
+/* If the inviting peer cannot be reached, the first contact that answers takes its place in the
+ * invitation. */
+static int reach_member(struct join *join, struct handshake *ret, struct err *e)
 {
+	struct invitation *invitation = &join->invitation;
+	struct err why = { 0 };
+	int r = handshake_run(invitation, &join->identity, ret, &why);
+
+	for (size_t i = 0; r == -EHOSTUNREACH && i < invitation->n_contacts; i++) {
+		struct err of_contact = { 0 };
+
+		if (multiaddr_peerid(&invitation->contacts[i], &invitation->peer) < 0 ||
+		    peerid_equal(&invitation->peer, &join->identity.id))
+			continue;
+		invitation->n_addresses = 1;
+		invitation->addresses[0] = invitation->contacts[i];
+		multiaddr_cut_peerid(&invitation->addresses[0]);
+		if (handshake_run(invitation, &join->identity, ret, &of_contact) == 0)
+			return 0;
+		quote_print(stderr, "The invitation also names the member %s: %s.",
+			    peerid_text(&invitation->peer).s, of_contact.msg);
+	}
+	return r < 0 ? err_set(e, r, "%s", why.msg) : 0;
+}
+
+static bool is_trusted(const struct join *join)
+{
+	const struct invitation *invitation = &join->invitation;
+
+	return invitation->is_raft || invitation->trusts_all ||
+	       peerid_is_among(invitation->trusted, invitation->n_trusted, &join->identity.id);
+}
+
+static void print_reached(const struct join *join, const struct handshake *member)
+{
+	const bool has_relay = !join->config || join->config->fs.relay;
+	const bool is_tunnelled =
+	    !member->reaches_kubo && member->offers_tunnel && has_relay && is_trusted(join);
 	char content[64] = "content no";
 
 	if (member->kubo_port > 0)
-		snprintf(content, sizeof(content), "content (port %u) %s", member->kubo_port,
-			 member->reaches_kubo ? "yes" : "no");
+		snprintf(content, sizeof(content), "content (port %u) %s",
+			 is_tunnelled ? member->port : member->kubo_port,
+			 member->reaches_kubo || is_tunnelled ? "yes" : "no");
 	quote_print(stderr, "Reached %s at %s: pins (port %u) yes, %s.", member->name, member->host,
 		    member->port, content);
 	if (member->kubo_port == 0)
 		quote_print(stderr, "No Kubo runs on %s, so its files cannot be read yet.",
 			    member->name);
-	else if (!member->reaches_kubo)
+	else if (!member->reaches_kubo && !is_tunnelled)
 		quote_print(stderr,
-			    "Open TCP port %u on %s. Until then, content moves only if %s can "
+			    "Open TCP port %u on %s%s. Until then, content moves only if %s can "
 			    "connect to the Kubo of this machine.",
-			    member->kubo_port, member->host, member->name);
+			    member->kubo_port, member->host,
+			    member->offers_tunnel && !has_relay
+				? ", or set fuse.relay to true in service.json here"
+				: "",
+			    member->name);
 }
 
 /* A peer follows the mode of the cluster, so an old invitation could disclose its own files. */
@@ -245,16 +286,12 @@ static int check_privacy(const struct join *join, const struct handshake *member
 
 static void print_result(const struct join *join, const struct init_result *result)
 {
-	const struct invitation *invitation = &join->invitation;
-
 	if (join->plan.state == INIT_JOIN_IS_MEMBER)
 		fputs("This peer belongs to that cluster already.\n", stderr);
 	if (result->service_backup[0])
 		quote_print(stderr, "The previous configuration is kept as %s/%s",
 			    join->options->config, result->service_backup);
-	if (join->plan.state == INIT_JOIN_IS_NEW && !invitation->is_raft &&
-	    !invitation->trusts_all &&
-	    !peerid_is_among(invitation->trusted, invitation->n_trusted, &join->identity.id))
+	if (join->plan.state == INIT_JOIN_IS_NEW && !is_trusted(join))
 		quote_print(stderr,
 			    "The cluster ignores changes of this machine until you add \"%s\" to "
 			    "consensus.crdt.trusted_peers in service.json on each other peer, "
@@ -291,10 +328,10 @@ static int join_cluster(struct join *join, struct err *e)
 	if (r < 0)
 		return r;
 	if (join->plan.state != INIT_JOIN_IS_MEMBER) {
-		r = handshake_run(&join->invitation, &join->identity, &member, e);
+		r = reach_member(join, &member, e);
 		if (r < 0)
 			return r;
-		print_reached(&member);
+		print_reached(join, &member);
 		r = check_privacy(join, &member, e);
 		if (r < 0)
 			return r;

@@ -31,6 +31,7 @@ enum field {
 	FIELD_FLAGS,
 	FIELD_CLUSTER_NAME,
 	FIELD_TRUSTED,
+	FIELD_CONTACT,
 };
 
 enum flag {
@@ -75,6 +76,9 @@ static int write_fields(const struct invitation *invitation, struct buf *out)
 	for (size_t i = 0; i < invitation->n_trusted; i++)
 		pb_put_bytes(&writer, FIELD_TRUSTED, invitation->trusted[i].bytes,
 			     invitation->trusted[i].len);
+	for (size_t i = 0; i < invitation->n_contacts; i++)
+		pb_put_bytes(&writer, FIELD_CONTACT, invitation->contacts[i].bytes,
+			     invitation->contacts[i].len);
 	return pb_end(&writer);
 }
 
@@ -139,6 +143,20 @@ static bool read_address(const struct pb_field *field, struct invitation *ret)
 	return true;
 }
 
+/* Later releases may name more contacts. */
+static bool read_contact(const struct pb_field *field, struct invitation *ret)
+{
+	struct multiaddr address;
+	struct peerid peer;
+
+	if (multiaddr_from_bytes(field->p, field->n, &address, NULL) < 0 ||
+	    multiaddr_peerid(&address, &peer) < 0 || multiaddr_first(&address) == MULTIADDR_P2P)
+		return false;
+	if (ret->n_contacts < INVITATION_CONTACTS_MAX)
+		ret->contacts[ret->n_contacts++] = address;
+	return true;
+}
+
 static bool read_name(const struct pb_field *field, struct invitation *ret)
 {
 	if (field->n > INVITATION_NAME_MAX || memchr(field->p, 0, field->n) ||
@@ -152,7 +170,7 @@ static bool read_name(const struct pb_field *field, struct invitation *ret)
 /* Later releases can add fields and flags that this one may ignore. */
 static bool read_field(const struct pb_field *field, struct invitation *ret)
 {
-	if (field->number > FIELD_TRUSTED)
+	if (field->number > FIELD_CONTACT)
 		return true;
 	if (field->wire != (field->number == FIELD_FLAGS ? PB_VARINT : PB_BYTES))
 		return false;
@@ -174,6 +192,8 @@ static bool read_field(const struct pb_field *field, struct invitation *ret)
 		return true;
 	case FIELD_CLUSTER_NAME:
 		return read_name(field, ret);
+	case FIELD_CONTACT:
+		return read_contact(field, ret);
 	case FIELD_TRUSTED:
 		return ret->n_trusted < INVITATION_TRUSTED_MAX &&
 		       peerid_from_bytes(field->p, field->n, &ret->trusted[ret->n_trusted++],

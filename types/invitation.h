@@ -17,6 +17,7 @@
 
 #define INVITATION_SECRET_BYTES 32
 #define INVITATION_ADDRESSES_MAX 8
+#define INVITATION_CONTACTS_MAX 2
 #define INVITATION_TRUSTED_MAX 256
 #define INVITATION_NAME_MAX 255          /* maximum bytes of the cluster's name */
 #define INVITATION_INPUT_MAX (64u << 10) /* maximum bytes of a text to search for an invitation */
@@ -36,6 +37,10 @@ struct invitation {
 	struct peerid peer;
 	struct multiaddr addresses[INVITATION_ADDRESSES_MAX];
 	size_t n_addresses;
+	/* Addresses of other members, for a machine that cannot reach the inviting peer. Each ends
+	 * in the ID of its member. */
+	struct multiaddr contacts[INVITATION_CONTACTS_MAX];
+	size_t n_contacts;
 
 	/* The cluster's name (valid UTF-8) and its trusted peers. Only crdt mode uses them. */
 	char cluster_name[INVITATION_NAME_MAX + 1];

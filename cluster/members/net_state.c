@@ -10,6 +10,14 @@
 
 #define SEEN_MAX 8 /* different public addresses from which others see our connections */
 
+/* How likely it is that a new machine reaches a member at an address. */
+enum contact_rank {
+	CONTACT_NONE,
+	CONTACT_DIALLED, /* This peer has dialled this private address. */
+	CONTACT_PUBLIC,  /* The address is a host name, or a public IPv4 address. */
+	CONTACT_DIALLED_PUBLIC,
+};
+
 /* State of one net_state_take. */
 struct inspection {
 	struct net_state *ns;
@@ -23,6 +31,7 @@ struct inspection {
 	} seen[SEEN_MAX];
 	struct peerid unspoken[CLUSTER_NAMED_MAX];
 	size_t n_unspoken;
+	enum contact_rank ranks[CLUSTER_CONTACTS_MAX]; /* those of net.contacts */
 };
 
 void net_state_init(struct net_state *ns)
@@ -65,6 +74,47 @@ static void check_transports(struct inspection *inspection, const struct peerid 
 		inspection->unspoken[inspection->n_unspoken++] = *peer;
 }
 
+static void add_contact(struct inspection *inspection, const struct peerid *peer,
+			struct multiaddr address, enum contact_rank rank)
+{
+	struct cluster_network *net = &inspection->net;
+	size_t at = CLUSTER_CONTACTS_MAX - 1;
+
+	multiaddr_cut_peerid(&address);
+	if (rank <= inspection->ranks[at] || multiaddr_add_peerid(&address, peer) < 0)
+		return;
+	for (size_t i = 0; i < net->n_contacts; i++)
+		if (multiaddr_equal(&net->contacts[i], &address))
+			return;
+	for (; at > 0 && inspection->ranks[at - 1] < rank; at--) {
+		inspection->ranks[at] = inspection->ranks[at - 1];
+		net->contacts[at] = net->contacts[at - 1];
+	}
+	inspection->ranks[at] = rank;
+	net->contacts[at] = address;
+	net->n_contacts += net->n_contacts < CLUSTER_CONTACTS_MAX;
+}
+
+/* A public IPv6 address alone proves nothing, because routers usually block connections to it. */
+static void find_contacts(struct inspection *inspection, const struct peerid *peer,
+			  const struct multiaddr *addresses, size_t n)
+{
+	const struct net_state *ns = inspection->ns;
+	struct multiaddr remote;
+
+	if (!host_remote_address(ns->opt->host, peer, &remote) ||
+	    !consensus_trusts(ns->opt->consensus, peer) || ns->is_removed(ns->arg, peer))
+		return;
+	if (host_has_dialled(ns->opt->host, peer) && reach_of(&remote) > REACH_MACHINE)
+		add_contact(inspection, peer, remote,
+			    reach_of(&remote) == REACH_WORLD ? CONTACT_DIALLED_PUBLIC
+							     : CONTACT_DIALLED);
+	for (size_t i = 0; i < n; i++)
+		if (reach_of(&addresses[i]) == REACH_WORLD && can_be_dialled(&addresses[i]) &&
+		    multiaddr_first(&addresses[i]) != MULTIADDR_IP6)
+			add_contact(inspection, peer, addresses[i], CONTACT_PUBLIC);
+}
+
 static bool inspect_known(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
 			  size_t n)
 {
@@ -87,6 +137,7 @@ static bool inspect_known(void *arg, const struct peerid *peer, const struct mul
 	for (size_t i = 0; i < n; i++)
 		add_address(&inspection->others, peer, addresses[i]);
 	check_transports(inspection, peer, addresses, n);
+	find_contacts(inspection, peer, addresses, n);
 	return true;
 }
 
@@ -129,8 +180,9 @@ static int add_quoted(struct buf *out, const struct multiaddr *address)
 	return r < 0 ? r : buf_str(out, "\"");
 }
 
-/* This peer is behind NAT if it has no public address, others see its connections come from one,
- * and no peer has ever connected to it from outside. */
+/* This peer is behind NAT if others see its connections come from a public address, it has no
+ * public address of that IP version and no host name, and no peer has ever connected to it from
+ * outside. */
 static void detect_nat(struct inspection *inspection, const struct multiaddr *own, size_t n)
 {
 	struct buf text = BUF_INIT(sizeof(inspection->net.behind_nat) - 2);
@@ -140,11 +192,15 @@ static void detect_nat(struct inspection *inspection, const struct multiaddr *ow
 	uint16_t port;
 	int r;
 
-	for (size_t i = 0; i < n; i++)
-		if (reach_of(&own[i]) == REACH_WORLD)
-			return;
 	for (size_t i = 1; i < SEEN_MAX; i++)
 		most = inspection->seen[i].peers > most->peers ? &inspection->seen[i] : most;
+	for (size_t i = 0; i < n; i++) {
+		uint8_t ip[16];
+		const size_t ip_len = multiaddr_ip(&own[i], ip);
+
+		if (reach_of(&own[i]) == REACH_WORLD && (ip_len == 0 || ip_len == most->n))
+			return;
+	}
 	if (most->peers == 0 || n == 0 || host_is_reached(inspection->ns->opt->host) ||
 	    multiaddr_tcp(&own[0], host, sizeof(host), &port, NULL) < 0)
 		return;

@@ -221,10 +221,12 @@ noatime, nosuid and nodev. *-o noexec* forbids running programs from _files/_.
 # JOINING
 
 For a new member, *--join* first connects to the inviting peer, and reports
-whether its ports can be reached. If that peer does not answer, or has another
-secret, nothing changes, and the exit status is 1. For an incomplete invitation,
-it is 2. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree
-with the invitation.
+whether its ports can be reached. With *fuse.relay* on both sides, the port of
+*pinfs* is enough. If that peer cannot be reached, as behind NAT, another member
+from the invitation takes its place. If none answers with the same secret,
+nothing changes, and the exit status is 1. For an incomplete invitation, it is
+2. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree with
+the invitation.
 
 *pinfs* then writes the secret, the consensus mode, *cluster_name*,
 *trusted_peers* and *fuse.merge* to _service.json_, and the addresses of the

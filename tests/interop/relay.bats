@@ -134,6 +134,22 @@ spreads() {
 	wait_for 10 blames_no_port
 }
 
+@test "the invitation of a peer behind NAT leads to the member that can be reached" {
+	local word
+	start_all 3
+	wait_for 10 jq -e '.cluster_peers_addresses | length > 0' "$(mnt 3)/peers/self"
+	word=$(sed -n 's/.*--join //p' "$(mnt 3)/peers/invite")
+	ours_start 4 --join "$word"
+	grep -F "Reached host1 at $(host_ip 1)" "$(mnt 4).log"
+	wait_for 20 grep -F "Joined: " "$(mnt 4).log"
+	wait_for 20 is_via 4 3 1
+
+	stage "a failure names both addresses"
+	pinfs_stop "$(mnt 1)"
+	run -1 on 5 "$PINFS" --init -o "config=$(cfg 5)" --join "$word" 3>&-
+	[[ $output == *"$(host_ip 1):9096"*"$(host_ip 3):9096"*"a member with an open port"* ]]
+}
+
 @test "a Go peer behind NAT answers status queries through a relay, and gets answers" {
 	skip_without_go
 	skip_without_kubo

@@ -95,6 +95,17 @@ bool host_relay_of(const struct host *h, const struct peerid *id, struct peerid 
 	return false;
 }
 
+bool host_remote_address(const struct host *h, const struct peerid *id, struct multiaddr *ret)
+{
+	multiaddr_from_tcp((const uint8_t[]){ 10, 0, 0, (uint8_t)fix_number(id) }, 4, 9096, ret);
+	return host_is_connected(h, id);
+}
+
+bool host_has_dialled(const struct host *h, const struct peerid *id)
+{
+	return fix_net.behind_nat;
+}
+
 bool host_is_here(const struct host *h, const struct peerid *id)
 {
 	return fix_net.here;

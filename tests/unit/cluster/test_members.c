@@ -386,6 +386,7 @@ TEST_WITH(a_peer_behind_nat_is_told_what_to_announce, fix_setup, fix_teardown)
 	assert_string_equal("[\"/ip4/203.0.113.7/tcp/9096\", \"/ip4/192.168.1.5/tcp/9096\"]",
 			    network_at(f, "/ip4/192.168.1.5/tcp/9096").behind_nat);
 	assert_string_equal("", network_at(f, "/ip4/203.0.113.7/tcp/9096").behind_nat);
+	assert_string_not_equal("", network_at(f, "/ip6/2a01:db8::5/tcp/9096").behind_nat);
 	fix_net.reached =
 	    true; /* the router forwards the port, and other peers know the public address */
 	assert_string_equal("", network_at(f, "/ip4/192.168.1.5/tcp/9096").behind_nat);

@@ -64,6 +64,27 @@ TEST(the_word_of_an_invitation_does_not_change)
 	buf_deinit(&word);
 }
 
+TEST(a_contact_is_an_address_with_the_id_of_a_member)
+{
+	static const char *const texts[] = { "/ip4/192.0.2.7/tcp/9096/p2p/" ALICE,
+					     "/ip4/192.0.2.7/tcp/9096", "/p2p/" ALICE };
+	static struct invitation sent;
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		struct buf word = BUF_INIT(0);
+
+		sent = *example();
+		sent.n_contacts = 1;
+		assert_int_equal(multiaddr_parse(texts[i], strlen(texts[i]), sent.contacts, NULL),
+				 0);
+		assert_int_equal(invitation_format(&sent, &word), 0);
+		assert_int_equal(buf_terminate(&word), 0);
+		assert_int_equal(parse((const char *)word.data, NULL), i == 0 ? 0 : -EBADMSG);
+		assert_true(i > 0 || multiaddr_equal(parsed.contacts, sent.contacts));
+		buf_deinit(&word);
+	}
+}
+
 TEST(the_largest_invitation_is_read_again)
 {
 	static struct invitation large;
