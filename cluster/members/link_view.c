@@ -202,6 +202,16 @@ struct fault_report {
 	size_t n;
 };
 
+/* Returns whether the Kubo nodes stay apart although no setting keeps them from using a tunnel. */
+static bool lacks_tunnel(const struct link_view *view, const struct link_fault *fault)
+{
+	const struct link_report *from = report_of(view, fault->from);
+
+	return fault->kind == LINK_KUBO && from->has_relay &&
+	       !link_report_denies(from, fault->to) &&
+	       !link_report_refuses_circuits(report_of(view, fault->to));
+}
+
 static void add_problem(void *arg, const struct link_fault *fault)
 {
 	struct fault_report *report = arg;
@@ -216,6 +226,8 @@ static void add_problem(void *arg, const struct link_fault *fault)
 	if (!peerid_equal(fault->to, report->self))
 		problems_add_fact(report->problems, fact_peer("to", fault->to));
 	add_relay_remedy(report->view, fault, report->problems);
+	if (lacks_tunnel(report->view, fault))
+		problems_add_fact(report->problems, fact_flag("no_tunnel", true));
 }
 
 void link_view_problems(const struct cluster *cluster, struct problems *problems)

@@ -210,7 +210,12 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "open this TCP port in the firewall of that machine, or forward it on its "
 		    "router if it is behind NAT, and check that Addresses.Swarm of that Kubo "
 		    "has it; one direction is enough" },
-		  { SET_RELAY } },
+		  { SET_RELAY },
+		  { "; ",
+		    "if the port is open, check that both have the same swarm.key, or none; a "
+		    "tunnel replaces the port only if both peers run pinfs, trust each other, "
+		    "and share the loopback interface with their Kubos",
+		    .when = "no_tunnel" } },
 	},
 	[PROBLEM_MORE_PORTS_CLOSED] = {
 		"more_ports_closed", SEVERITY_ERROR,
