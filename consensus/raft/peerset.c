@@ -54,7 +54,7 @@ static void receive_request(struct raft_node *node, const struct peerid *from,
 	}
 	/* A readmission takes the sender out of the peerset for a moment. */
 	if (!removal && (n == 0 || !body[0] || peerset_find_address(node, peerid_text(from).s)))
-		peerset_note_applicant(node, from);
+		peerset_note_partner(node, from);
 	if (!removal && transport_is_unaffiliated(hello))
 		peerset_resolve_mutual_join(node, from);
 	peerset_request_change(node, from, request, removal, &peer, hello->id);

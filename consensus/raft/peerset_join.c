@@ -13,7 +13,7 @@
 #define LOSS_MS 5000       /* average time between lost connections that are restored at once */
 #define RESEND_MS 3000     /* until an unanswered request is sent again */
 /* A request to join counts for so long, since its sender turns to the leader as soon as it can. */
-#define APPLICANT_MS 30000
+#define PARTNER_MS 30000
 /* Until the caller gets an error; the peer keeps trying to join. */
 #define JOIN_MS (10 * 60 * 1000)
 #define RESET_RETRY_MS 10000  /* delay after a failed reset, or after peer.json was not written */
@@ -188,14 +188,14 @@ static void update_own_membership(struct raft_node *node)
 	}
 }
 
-void peerset_note_applicant(struct raft_node *node, const struct peerid *peer)
+void peerset_note_partner(struct raft_node *node, const struct peerid *peer)
 {
-	struct applicant *all = node->peerset.applicants, *place = all;
+	struct join_partner *all = node->peerset.partners, *place = all;
 
 	for (size_t i = 1; i < CONSENSUS_PEERS_MAX && !peerid_equal(&place->peer, peer); i++)
 		if (peerid_equal(&all[i].peer, peer) || all[i].until_ms < place->until_ms)
 			place = &all[i];
-	*place = (struct applicant){ *peer, clock_mono_ms() + APPLICANT_MS };
+	*place = (struct join_partner){ *peer, clock_mono_ms() + PARTNER_MS };
 }
 
 bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)
@@ -204,14 +204,10 @@ bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)
 	const struct peerset *peerset = &node->peerset;
 
 	for (size_t i = 0; i < CONSENSUS_PEERS_MAX; i++)
-		if (peerid_equal(&peerset->applicants[i].peer, peer) &&
-		    clock_mono_ms() < peerset->applicants[i].until_ms)
+		if (peerid_equal(&peerset->partners[i].peer, peer) &&
+		    clock_mono_ms() < peerset->partners[i].until_ms)
 			return true;
-	if (node->phase != PHASE_BLANK && node->peer.voted)
-		return false;
-	/* While this peer receives the log, its peerset can be older than the member @peer. */
-	return peerset_is_contact(node, peer) || peerid_equal(peer, &peerset->join_target) ||
-	       peerid_is_among(node->opt.join, node->opt.n_join, peer);
+	return !node->peer.voted && peerset_is_contact(node, peer);
 }
 
 /* ---- removing ---- */
@@ -523,6 +519,7 @@ void peerset_join(struct consensus *consensus, struct consensus_peer *request)
 {
 	struct raft_node *node = raft_node_of(consensus);
 
+	peerset_note_partner(node, &request->peer);
 	request->joining = true;
 	request->again = node->phase == PHASE_MEMBER && node->peer.voted;
 	request->number = 0;

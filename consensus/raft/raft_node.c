@@ -204,6 +204,10 @@ static int on_frame(void *arg, const struct peerid *from, const struct transport
 	if (!node->closing && kind == FRAME_STATE &&
 	    folder_is_later(node->peer.cluster, hello->cluster))
 		peerset_send_hello(node, from);
+	/* The sender counts this peer as a member, and may be its only way to the leader. This peer
+	 * has lost its log, or has not received all of it, so its peerset can lack the sender. */
+	if (kind == FRAME_STATE && n > 0 && !node->peer.voted)
+		peerset_note_partner(node, from);
 	if (kind == FRAME_LIBRAFT && !node->closing)
 		return receive_libraft(node, from, hello, body, n, data, len, e);
 	raft_free(data);

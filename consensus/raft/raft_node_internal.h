@@ -164,11 +164,11 @@ struct peerset {
 	 * second. */
 	struct rate refusal_lines;
 
-	/* The peers that have asked this peer to be added, and until when each request counts. */
-	struct applicant {
+	/* The other sides of recent requests to join, and until when each of them counts. */
+	struct join_partner {
 		struct peerid peer;
 		int64_t until_ms;
-	} applicants[CONSENSUS_PEERS_MAX];
+	} partners[CONSENSUS_PEERS_MAX];
 
 	/* The connected peers that support the raft protocol. */
 	struct peerid connected[CONSENSUS_PEERS_MAX];
@@ -528,8 +528,8 @@ void peerset_handle_frame(struct raft_node *node, const struct peerid *from,
 /* Implements consensus_ops.join: starts to join the cluster of request->peer. */
 void peerset_join(struct consensus *consensus, struct consensus_peer *request);
 
-/* Records that @peer has asked to be added to the peerset. */
-void peerset_note_applicant(struct raft_node *node, const struct peerid *peer);
+/* Records that @peer is joining through this peer, or the other way round. */
+void peerset_note_partner(struct raft_node *node, const struct peerid *peer);
 
 /* Implements consensus_ops.joins_with. */
 bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer);

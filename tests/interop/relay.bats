@@ -81,6 +81,17 @@ spreads() {
 	done
 }
 
+# lead_from_behind_nat: starts a raft cluster of the hosts 1 and 3, which host 3 leads.
+lead_from_behind_nat() {
+	raft_init 1
+	raft_init 3
+	peers_know 3 1
+	ours_start 1 --bootstrap "$(peer_address 3)"
+	raft_found 3
+	wait_for 20 has_vote 1
+	leads 3
+}
+
 @test "two peers behind NAT connect through a common member, and through another one when that dies" {
 	local relay
 	start_all 2 3 4
@@ -150,6 +161,22 @@ spreads() {
 	[[ $output == *"$(host_ip 1):9096"*"$(host_ip 3):9096"*"a member with an open port"* ]]
 }
 
+@test "a new machine needs only the port of pinfs, also for content" {
+	skip_without_kubo
+	kubo_in_reach 2
+	host_kubo 2
+	port_close 2 4001
+	ours_init 2
+	ours_start 2
+	wait_for 10 jq -e '.ipfs.addresses | length > 0' "$(mnt 2)/peers/self"
+	run -0 on 3 "$PINFS" --init -o "config=$(cfg 3)" --join - <"$(mnt 2)/peers/invite" 3>&-
+	[[ $output == *"pins (port 9096) yes, content (port 9096) yes."* && $output != *4001* ]]
+
+	ours_init 4 'del(.fuse.relay)'
+	run -0 on 4 "$PINFS" --init -o "config=$(cfg 4)" --join - <"$(mnt 2)/peers/invite" 3>&-
+	[[ $output == *"Open TCP port 4001 on $(host_ip 2), or set fuse.relay"* ]]
+}
+
 @test "a Go peer behind NAT answers status queries through a relay, and gets answers" {
 	skip_without_go
 	skip_without_kubo
@@ -166,13 +193,7 @@ spreads() {
 
 @test "in raft mode, peers behind NAT join a leader behind another NAT, and continue after a restart of all" {
 	local n
-	raft_init 1
-	raft_init 3
-	peers_know 3 1
-	ours_start 1 --bootstrap "$(peer_address 3)"
-	raft_found 3
-	wait_for 20 has_vote 1
-	leads 3
+	lead_from_behind_nat
 
 	stage "one peer joins with an invitation, and one through peers/add"
 	raft_init 5
@@ -200,4 +221,16 @@ spreads() {
 	peer_id 5 >"$(mnt 1)/peers/remove"
 	wait_for 30 is_blank 5
 	wait_for 10 fails is_connected 4 5
+}
+
+@test "in raft mode, a peer behind NAT that has lost its disk is readmitted by a leader behind another NAT" {
+	lead_from_behind_nat
+	raft_join 4 1
+	spreads first 4 1 3
+	wait_for 20 grep -F "$(peer_id 1)" "$(cfg 4)/peerstore"
+	pinfs_stop "$(mnt 4)"
+	rm -r "$(cfg 4)/raft" "$(cfg 4)/lmdb"
+	ours_start 4
+	wait_for 30 is_ready 4
+	wait_for 10 ours_has 4 "$(cid_of first)"
 }
