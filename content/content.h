@@ -70,8 +70,9 @@ struct content_cluster {
 	 * That case and a partial copy give VERSION_SAFE_IF_INTACT (overlay/version.h).
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
-	/* Asks the members for @block, which takes some seconds. The callback may be NULL. */
-	enum block_fate (*ask_for_block)(void *arg, const struct cid *block);
+	/* Asks the members for @block, which takes some seconds. @name is the top-level name whose
+	 * changes need the block, or NULL for a merge. The callback may be NULL. */
+	enum block_fate (*ask_for_block)(void *arg, const char *name, const struct cid *block);
 	/* Waits until the holds that @hold has taken are on the disk. Call it before Kubo pins
 	 * their CIDs, so that the next start can remove these pins after a crash. */
 	void (*await_holds)(void *arg);

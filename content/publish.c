@@ -62,8 +62,9 @@ static enum block_fate ask_for_block(void *arg, const struct cid *cid)
 {
 	struct publisher *publisher = arg;
 	const struct content_cluster *cluster = &publisher->content->cluster;
+	const char *name = publisher->change ? publisher->change->name : NULL;
 
-	return cluster->ask_for_block ? cluster->ask_for_block(cluster->arg, cid) : FATE_OPEN;
+	return cluster->ask_for_block ? cluster->ask_for_block(cluster->arg, name, cid) : FATE_OPEN;
 }
 
 /* Gets a block from Kubo for an attempt. Returns -EIO, without the usual timeout, for an accepted

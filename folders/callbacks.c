@@ -7,6 +7,7 @@
 
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
@@ -107,8 +108,20 @@ static bool is_cut_off(struct cluster *cluster)
 	return has_member && !reaches_one;
 }
 
+/* Returns whether this peer fetches the folder @name only on demand. @name is NULL for a merge,
+ * which only a holder makes. */
+static bool is_on_demand(const struct cluster *cluster, const char *name)
+{
+	const struct peerid *self = &cluster->opt.self;
+	const enum choice choice = name ? choices_of_name(cluster, self, name) : CHOICE_AUTO;
+
+	if (!name && choices_has(cluster, self, CHOICE_YES))
+		return false;
+	return choice == CHOICE_AUTO ? cluster->opt.on_demand : choice == CHOICE_NO;
+}
+
 /* A peer that has not caught up may lack the version onto which its changes should move. */
-static enum block_fate ask_for_block(void *arg, const struct cid *block)
+static enum block_fate ask_for_block(void *arg, const char *name, const struct cid *block)
 {
 	struct folders *folders = arg;
 	const enum block_reach reach = blocking_find_block(folders, block);
@@ -117,8 +130,8 @@ static enum block_fate ask_for_block(void *arg, const struct cid *block)
 		return FATE_OPEN;
 	/* A holder can be the only survivor, so the silence of the others counts there. */
 	if (is_cut_off(folders->cluster))
-		return reach == BLOCK_LOST && !folders->cluster->opt.on_demand ? FATE_LOST
-									       : FATE_OPEN;
+		return reach == BLOCK_LOST && !is_on_demand(folders->cluster, name) ? FATE_LOST
+										    : FATE_OPEN;
 	return reach == BLOCK_LOST && cluster_caught_up(folders->cluster) ? FATE_LOST
 									  : FATE_AWAITED;
 }

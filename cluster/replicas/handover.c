@@ -2,8 +2,8 @@
  * Releases copies of pins that were reallocated. When a pin moves to other peers, Kubo keeps the
  * copy here until all new holders that are up, and at least replication_factor_min, report
  * `pinned`, so that the last copy is never removed. A holder that has failed to pin it
- * CONFIRM_ATTEMPTS times counts like one that is down. On a member that holds no copies, the same
- * applies to pins for all peers, of whose holders at least one has to report `pinned`.
+ * CONFIRM_ATTEMPTS times counts like one that is down. The same applies to a pin for all peers
+ * that this member declines (no_copies.h), of whose holders at least one has to report `pinned`.
  *
  * A holder's `pinned` counts only if it has hashed its copy since the copy here became a handover
  * copy (confirm.h). A version that this peer has written, but has never had as a holder, is exempt:
@@ -36,6 +36,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/own_check.h"
@@ -86,6 +87,7 @@ struct handover {
 	uint64_t after; /* serial of the last copy that was read; 0: the next pass starts */
 	int64_t began_ms, next_ms;
 	int64_t asked_ms;    /* when the holders of @group were queried */
+	uint64_t choices;    /* choices_version at that time */
 	int64_t checking_ms; /* the time that this pass has probably spent waiting for checks */
 	/* The copies whose holders are being queried. Each has its serial, and as its time the
 	 * milliseconds for which it has been kept. */
@@ -289,6 +291,8 @@ static bool end_group(struct handover *handover)
 	}
 	if (handover->after == 0) /* this was the last group of the pass */
 		handover_publish(handover);
+	/* After `yes` and another `no`, a holder may have released its copy because of this one. */
+	any &= handover->choices == choices_version(handover->cluster);
 	if (any && !handover->cluster->closing) {
 		handover->batch.fn = handover_release;
 		handover->batch.done = released;
@@ -388,6 +392,7 @@ static void ask_some(struct handover *handover)
 	if (handover_collect(handover) < 0)
 		end_pass(handover);
 	handover->asked_ms = clock_mono_ms();
+	handover->choices = choices_version(handover->cluster);
 	if (!confirms_ask(&handover->group, handover->cluster, on_answered, handover))
 		/* No peer has to be queried. The next tick continues the pass. */
 		end_group(handover);

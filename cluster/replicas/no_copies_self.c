@@ -39,8 +39,8 @@ int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_
 		break;
 	}
 	return err_set(e, -EIO,
-		       "this peer holds no copies and has only a part of the folder, so the "
-		       "changes wait here until a peer that holds copies is up");
+		       "this peer is no holder and has only a part of the folder, so the "
+		       "changes wait here until a peer that keeps the folder is up");
 }
 
 bool no_copies_is_out_of_service(const struct cluster *cluster)

@@ -16,14 +16,15 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* Has the local Kubo keep the content of @pin pinned, although this peer normally holds no copies.
+/* Has the local Kubo keep the content of @pin pinned, although this peer declines the pin.
  * @serial is the pin's number in the store.
  *
  * Each saved state (version) of files/ is a pin. Call this function for a version if all of the
  * following are true, because the local Kubo may then have the only copy of the new content:
  * - The version was written on this peer.
- * - The version's pin is replicated on all peers (replication factor -1).
- * - No peer that holds copies is reachable.
+ * - The version's pin is replicated on all peers (replication factor -1), or waits for a
+ * reallocation.
+ * - No holder of the pin is reachable.
  *
  * Returns:
  * - 1 once Kubo has pinned all of the content. A block can have been lost since the check.

@@ -220,7 +220,7 @@ static int start_walk(struct copy_check *check)
 
 	opt.purpose = check->is_scrub ? KUBO_WALK_CHECK_UNTIL_BAD : KUBO_WALK_CHECK;
 	opt.is_direct = check->is_direct;
-	opt.patience_ms = PATIENCE_MS;
+	opt.patience_ms = check->is_local ? 0 : PATIENCE_MS;
 	opt.progress = on_progress;
 	opt.tree.resume = &check->resume;
 	opt.tree.gives_all_paths = true;

@@ -28,6 +28,7 @@ struct copy_check {
 	bool is_new_pin;
 	/* Kubo pins only a frame (frames.h). The check resets this if it pins the root. */
 	bool is_framed;
+	bool is_local;      /* The check fetches nothing. */
 	bool expects_holes; /* see kubo_walk_options */
 	/* The check does not wait for the blocks in these sets. It borrows the first, which may be
 	 * NULL. */

@@ -246,8 +246,19 @@ enum handover_state tracker_handover_state(const struct status_row *row)
 	}
 }
 
-int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
-			    enum want want, const struct status_row *old)
+/* Returns whether Kubo has a copy whose status a reset has lost. After a choice, that can be the
+ * last copy. Its check record has survived, and ends only with its unpin. */
+static bool is_left_by_reset(const struct tracker *tracker, const struct store_txn *txn,
+			     const struct cid *cid)
+{
+	struct check_record record;
+
+	return atomic_load(&tracker->has_chosen) && status_history_is_lost(txn) &&
+	       checks_get(txn, cid, &record) == 0 && !record.is_gone;
+}
+
+int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+			    const struct cid *cid, enum want want, const struct status_row *old)
 {
 	struct status_row row = { .since_ns = clock_now_ns() };
 	struct check_record record;
@@ -259,7 +270,7 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 	checks_get(txn, cid, &record);
 	holes_get_copy(txn, cid, &partial);
 	has_copy = status_was_pinned(old) || record.is_provisional || partial.is_surveyed ||
-		   partial.has_root_pin;
+		   partial.has_root_pin || is_left_by_reset(tracker, txn, cid);
 	r = has_copy ? 0 : holes_del(txn, cid);
 	if (r < 0)
 		return r;

@@ -129,8 +129,8 @@ bool pin_state_is_handover(const struct status_row *row);
  *   - For WANT_REMOTE, it records the content as a handover copy.
  *   - For WANT_SHARDED, it queues the unpin of @cid.
  */
-int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
-			    enum want want, const struct status_row *old);
+int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+			    const struct cid *cid, enum want want, const struct status_row *old);
 
 /* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
  * remote pin becomes an unchecked handover copy. Any other pin becomes one when it moves to other

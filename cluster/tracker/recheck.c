@@ -282,6 +282,20 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 		end_recheck(recheck, RECHECK_WHOLE);
 }
 
+/* Returns whether healing the copy of @pin could fetch a whole folder that the user has given up.
+ */
+static bool would_refill(const struct tracker *tracker, const struct store_txn *txn,
+			 const struct pin *pin, const struct check_record *record)
+{
+	struct partial_copy copy;
+
+	if (!atomic_load(&tracker->has_chosen) || pin->name.n == 0 ||
+	    !pin_state_is_declined(tracker, pin))
+		return false;
+	return record->is_gone ||
+	       (partial_read(txn, &pin->cid, &copy) ? !copy.was_whole : record->checked_ns == 0);
+}
+
 void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struct recheck *recheck,
 		     const struct pin *pin, int64_t since_ns)
 {
@@ -293,6 +307,7 @@ void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struc
 					      .is_direct = pin->max_depth == PIN_DEPTH_DIRECT,
 					      .is_scrub = true,
 					      .done = on_checked };
+	recheck->check.is_local = would_refill(tracker, txn, pin, &recheck->record);
 	verified_find_base(tracker, txn, pin, NULL, since_ns, &recheck->check.base);
 }
 

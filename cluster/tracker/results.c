@@ -104,7 +104,7 @@ static int save_result(struct store_txn *txn, struct op *op, const struct status
 	if (op->result == STATUS_PINNED)
 		return put_state(txn, op, old, &row);
 	op->is_stored = true;
-	return pin_state_set_elsewhere(txn, op->serial, &op->cid, op->want, old);
+	return pin_state_set_elsewhere(txn, op->tracker, op->serial, &op->cid, op->want, old);
 }
 
 /* Records that Kubo has pinned the CID for an earlier value of its pin. */

@@ -192,7 +192,7 @@ static int classify_one(struct store_txn *txn, struct round *round, uint64_t ser
 		return NEEDS_WRITE;
 	r = cid_from_bytes(row.cid, row.cid_len, &cid, NULL);
 	if (r == 0)
-		r = pin_state_set_elsewhere(txn, serial, &cid, want, &old);
+		r = pin_state_set_elsewhere(txn, round->tracker, serial, &cid, want, &old);
 	if (r < 0)
 		return r;
 	round->changed[round->n_changed++] = serial;
@@ -595,7 +595,7 @@ static bool must_adapt(const struct round *round)
 	const bool holds = atomic_load(&round->tracker->standing) == STANDING_HOLDER;
 
 	return round->adapts &&
-	       (round->tracker->has_chosen || holds == (round->step == STEP_WANTED));
+	       (atomic_load(&round->tracker->has_chosen) || holds == (round->step == STEP_WANTED));
 }
 
 /* Skips the steps that do not apply, and starts the next piece of work or ends the round. */

@@ -345,6 +345,9 @@ static enum search consider_version(struct tracker *tracker, const struct store_
 		return SEARCH_WAITS;
 	recheck_prepare_history(tracker, txn, &scrub->recheck, cid, &scrub->place, &scrub->passed,
 				scrub->state.began_ns);
+	/* The absence of a version that the user has given up is no damage. */
+	if (scrub->recheck.check.is_local && scrub->recheck.check.is_scrub)
+		return SEARCH_GOES_ON;
 	return SEARCH_FOUND;
 }
 

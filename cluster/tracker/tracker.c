@@ -139,7 +139,8 @@ void tracker_pinset_replaced(struct tracker *tracker)
 				op_cancel(op);
 		store_read_end(txn);
 	}
-	if (tracker->has_chosen) /* A pin keeps its status if an import changes only its name. */
+	/* A pin keeps its status if an import changes only its name. */
+	if (atomic_load(&tracker->has_chosen))
 		round_adapt_next(tracker);
 	round_note_generation(tracker, generation);
 	round_request(tracker);
@@ -167,7 +168,7 @@ void tracker_set_standing(struct tracker *tracker, enum standing standing)
 
 void tracker_note_choices(struct tracker *tracker)
 {
-	tracker->has_chosen = true;
+	atomic_store(&tracker->has_chosen, true);
 	adapt(tracker);
 }
 
@@ -201,7 +202,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 		return err_sys(e, -ENOMEM, "could not start the pin tracker");
 	tracker->opt = *opt;
 	atomic_init(&tracker->standing, opt->standing);
-	tracker->has_chosen = opt->has_chosen;
+	atomic_init(&tracker->has_chosen, opt->has_chosen);
 	pin_init(&tracker->pin);
 	pthread_mutex_init(&tracker->lock, NULL);
 	store_info_read(opt->store, &info);

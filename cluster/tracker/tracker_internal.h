@@ -39,8 +39,9 @@ struct tracker {
 	struct tracker_options opt;
 	/* See tracker_set_standing. Any thread may read it. */
 	_Atomic enum standing standing;
-	/* tracker_options.has_chosen is set, or tracker_note_choices has been called. */
-	bool has_chosen;
+	/* tracker_options.has_chosen is set, or tracker_note_choices has been called. Any thread
+	 * may read it. */
+	atomic_bool has_chosen;
 	/* tracker_close has been called, so no new work starts. */
 	bool closing;
 	/* Protects the fields that other threads read. The header of each part names these

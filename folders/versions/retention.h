@@ -140,7 +140,7 @@ enum retention_action {
 struct retention_entry {
 	struct version_info info;
 	int64_t expire_at; /* Unix seconds, or PIN_TIME_UNSET */
-	bool is_here;      /* the version takes space in this peer's Kubo */
+	bool is_here;      /* the version takes space here, and no choice has given it up */
 	/* The highest tier of this peer's records of the version, or TIER_UNKNOWN. */
 	enum span_tier recorded;
 	/* The version has left the pinset, and only its records keep it here. @info then has no
@@ -156,8 +156,8 @@ struct retention_entry {
 	uint64_t cid_hash;
 };
 
-/* Returns whether the version takes space in this peer's Kubo, and has a running or pending
- * retention period. */
+/* Returns whether the version takes space here, and no choice has given it up, and has a running or
+ * pending retention period. */
 static inline bool retention_will_free_space(const struct retention_entry *entry)
 {
 	return entry->is_here && (entry->info.dated > 0 || entry->info.pending_s > 0);

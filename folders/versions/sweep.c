@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "cluster/members/choices.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
@@ -61,6 +62,7 @@ struct moves {
  * pass. */
 struct pass {
 	uv_work_t work;
+	const struct cluster *cluster;
 	bool searches_all, holds_copies;
 	/* An array of uint64_t: the pins that may be versions. The pass drops those that are
 	 * not. */
@@ -230,6 +232,12 @@ static bool takes_space(const struct store_txn *txn, const struct pin *pin,
 	       (status->status == STATUS_PIN_ERROR && holes_has_root(txn, &pin->cid));
 }
 
+/* An eviction removes the version from all members, so it is left to those that want it. */
+static bool is_given_up(const struct cluster *cluster, const struct pin *pin)
+{
+	return choices_has_chosen(cluster) && !cluster_is_holder(cluster, pin, &cluster->opt.self);
+}
+
 static int add_entry(struct pass *pass, const struct retention_entry *entry)
 {
 	if (array_room(pass->entries, pass->n) < 0)
@@ -274,7 +282,7 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	entry.recorded = record_scan_tier(&pass->records, entry.cid_hash);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
-	entry.is_here = takes_space(txn, pin, &status);
+	entry.is_here = takes_space(txn, pin, &status) && !is_given_up(pass->cluster, pin);
 	r = add_entry(pass, &entry);
 	if (r == 0)
 		r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
@@ -620,7 +628,8 @@ void sweep_tick(struct folders *folders)
 
 	if (!is_pass_due(sweep, &clock))
 		return;
-	*pass = (struct pass){ .searches_all = sweep->search_due,
+	*pass = (struct pass){ .cluster = folders->cluster,
+			       .searches_all = sweep->search_due,
 			       .holds_copies = !folders->cluster->opt.on_demand ||
 					       choices_has_chosen(folders->cluster),
 			       .serials = pass->serials,

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cluster/context/options.h"
+#include "cluster/members/choices.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/others.h"
 #include "http/internal.h"
@@ -79,7 +80,7 @@ int pinsvc_delegates_read(const struct http_request *rq, struct pinsvc_delegates
 	struct buf peers = BUF_INIT(0);
 	int r = buf_append(&peers, self, sizeof(*self));
 
-	*ret = (struct pinsvc_delegates){ 0 };
+	*ret = (struct pinsvc_delegates){ .cluster = rq->cluster };
 	if (r == 0) {
 		cluster_each_member(rq->cluster, add_peer, &peers);
 		ret->v = calloc(peers.len / sizeof(*self), sizeof(*ret->v));
@@ -111,8 +112,10 @@ int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates 
 	for (size_t rank = 0; rank < PINSVC_DELEGATES_MAX; rank++) {
 		for (size_t i = 0; i < delegates->n && r == 0 && n < PINSVC_DELEGATES_MAX; i++) {
 			const json_t *one = json_array_get(delegates->v[i].addresses, rank);
+			const struct peerid *peer = &delegates->v[i].peer;
 
-			if (one && pin_is_for(pin, &delegates->v[i].peer))
+			if (one && choice_holds(choices_of_pin(delegates->cluster, peer, pin),
+						STANDING_HOLDER, pin, peer))
 				r = json_print(out, n++ > 0 ? ",%s" : "%s", json_string_value(one));
 		}
 	}

@@ -16,6 +16,7 @@
 /* The delegates: the addresses of the members' Kubo nodes, to which a client connects so that its
  * content reaches the cluster. The addresses are read once per HTTP request. */
 struct pinsvc_delegates {
+	const struct cluster *cluster;
 	struct pinsvc_delegate {
 		struct peerid peer; /* the cluster peer */
 		/* The addresses of the peer's Kubo. Those that the client is most likely to

@@ -62,7 +62,7 @@ static const struct scenario *scenario_at(unsigned index)
 							 copy_scenarios,
 							 keeping_scenarios,
 							 rescue_scenarios,
-							 frame_scenarios,
+							 declined_scenarios, frame_scenarios,
 							 forgetting_scenarios,
 							 report_scenarios,
 							 unit_scenarios,

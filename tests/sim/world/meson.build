@@ -19,7 +19,7 @@ world = executable('world',
   'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'moving_scenarios.c', 'peer.c', 'places.c', 'random_run.c',
   'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'salvages.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
   'causes.c', 'dumps.c', 'earlier.c', 'files_state.c', 'loss_steps.c', 'losses.c', 'random_end.c', 'random_users.c', 'record_ages.c', 'tally.c',
-  'frame_scenarios.c', 'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
+  'declined_scenarios.c', 'frame_scenarios.c', 'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
