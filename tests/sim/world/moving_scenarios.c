@@ -3,10 +3,12 @@
 
 #include "tests/sim/world/choice_steps.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/keeping.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
+#include "types/time_name.h"
 
 #define MOVE_TIME MINUTE /* This is less than the interval of the periodic passes. */
 
@@ -161,13 +163,52 @@ static void a_no_while_offline_brings_no_removed_folder_back(void)
 	add_member(carol, HOLDER);
 	settle();
 	unplug(bob);
-	remove_folder(alice, "trip");
-	wait_for(STORE_TIME);
-	store(bob, "notes");
+	/* A move would get a higher priority than the removal, and the others still seem up. */
+	save(bob, "notes/a.txt");
+	sync_folder(bob, "notes", MINUTE);
 	say(bob, CHOICE_NO, "trip");
+	remove_folder(alice, "trip");
 	wait_for(5 * MINUTE);
 	settle();
 	expect_file("trip/plan.txt", NO_WRITE);
+	expect_held(bob, "trip", 0);
+}
+
+static void an_edit_wins_against_a_concurrent_move_of_its_base(void)
+{
+	int plan;
+
+	share_two_versions();
+	add_member(carol, HOLDER);
+	settle();
+	unplug(alice);
+	plan = save(alice, "trip/plan.txt");
+	store(bob, "notes"); /* The move gets a higher priority than the edit. */
+	say(bob, CHOICE_NO, "trip");
+	wait_for(5 * MINUTE);
+	expect_held(carol, "trip", 2);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_conflicts(0);
+	expect_held(carol, "trip", 3);
+	expect_choices_met();
+	expect_versions_to_end(8 * DAY);
+}
+
+static void a_rewind_to_a_version_with_fewer_copies_keeps_the_number(void)
+{
+	char before[TIME_NAME_MAX];
+
+	share_two_versions();
+	keeping_name_time(alice, before);
+	remove_folder(alice, "trip");
+	wait_for(STORE_TIME);
+	say(bob, CHOICE_NO, "trip");
+	expect_held(bob, "trip", 0);
+	add_member(carol, HOLDER);
+	wait_for(MOVE_TIME);
+	rewind_to(alice, before);
+	expect_held(carol, "trip", 1);
 	expect_held(bob, "trip", 0);
 }
 
@@ -302,6 +343,8 @@ const struct scenario moving_scenarios[] = {
 	SCENARIO(a_new_version_avoids_a_machine_that_is_off_after_its_no),
 	SCENARIO(a_folder_stays_writable_while_its_only_taker_is_off),
 	SCENARIO(a_no_while_offline_brings_no_removed_folder_back),
+	SCENARIO(an_edit_wins_against_a_concurrent_move_of_its_base),
+	SCENARIO(a_rewind_to_a_version_with_fewer_copies_keeps_the_number),
 	SCENARIO(a_choice_follows_renames_until_a_user_ends_it),
 	SCENARIO(a_choice_follows_a_chain_of_renames_that_the_machine_has_missed),
 	SCENARIO(a_choice_follows_a_rename_across_a_crash),
