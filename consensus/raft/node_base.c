@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "consensus/raft/raft_node_internal.h"
+#include "util/clock.h"
 #include "util/path.h"
+#include "util/timer.h"
 
 void raft_node_wake(struct raft_node *node)
 {
@@ -99,6 +101,19 @@ bool peerset_is_contact(const struct raft_node *node, const struct peerid *peer)
 	if (node->core && core_members(node->core)->n > 0)
 		return false;
 	return peerid_equal(peer, &node->peerset.contact) || peerset_is_join_target(node, peer);
+}
+
+/* A partner counts for so long, since a joining peer turns to the leader as soon as it can. */
+#define PARTNER_MS timer_ms("join_partner", 30000)
+
+void peerset_note_partner(struct raft_node *node, const struct peerid *peer)
+{
+	struct join_partner *all = node->peerset.partners, *place = all;
+
+	for (size_t i = 1; i < CONSENSUS_PEERS_MAX && !peerid_equal(&place->peer, peer); i++)
+		if (peerid_equal(&all[i].peer, peer) || all[i].until_ms < place->until_ms)
+			place = &all[i];
+	*place = (struct join_partner){ *peer, clock_mono_ms() + PARTNER_MS };
 }
 
 /* ---- identity ---- */

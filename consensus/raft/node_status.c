@@ -93,7 +93,7 @@ static void report_member(const struct raft_node *node, const char *event,
 }
 
 /* An empty list means that this peer left the cluster, not that the members were removed. */
-static void report_member_changes(const struct raft_node *node, const struct member_view *members,
+static void report_member_changes(struct raft_node *node, const struct member_view *members,
 				  size_t n)
 {
 	const struct node_view *view = &node->view;
@@ -108,6 +108,8 @@ static void report_member_changes(const struct raft_node *node, const struct mem
 	for (size_t i = 0; n > 0 && i < view->n_members; i++) {
 		if (member_of(members, n, view->members[i].id))
 			continue;
+		/* A readmission begins with a removal, which may need that peer as a relay. */
+		peerset_note_partner(node, &view->members[i].peer);
 		report_member(node, "member_removed", &view->members[i]);
 		node->opt.events->removed(node->opt.events->arg, &view->members[i].peer);
 	}

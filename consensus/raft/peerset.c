@@ -52,8 +52,8 @@ static void receive_request(struct raft_node *node, const struct peerid *from,
 				    "this peer is no longer in the cluster");
 		return;
 	}
-	/* A readmission takes the sender out of the peerset for a moment. */
-	if (!removal && (n == 0 || !body[0] || peerset_find_address(node, peerid_text(from).s)))
+	/* A request for readmission gives a removed peer no rights. */
+	if (!removal && (n == 0 || !body[0]))
 		peerset_note_partner(node, from);
 	if (!removal && transport_is_unaffiliated(hello))
 		peerset_resolve_mutual_join(node, from);

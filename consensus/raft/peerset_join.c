@@ -12,8 +12,6 @@
 #define JOIN_RETRY_MS 1000 /* minimum time between two requests to join */
 #define LOSS_MS 5000       /* average time between lost connections that are restored at once */
 #define RESEND_MS 3000     /* until an unanswered request is sent again */
-/* A request to join counts for so long, since its sender turns to the leader as soon as it can. */
-#define PARTNER_MS 30000
 /* Until the caller gets an error; the peer keeps trying to join. */
 #define JOIN_MS (10 * 60 * 1000)
 #define RESET_RETRY_MS 10000  /* delay after a failed reset, or after peer.json was not written */
@@ -186,16 +184,6 @@ static void update_own_membership(struct raft_node *node)
 	} else if (state.uncommitted == 0 && core_members(node->core)->n > 0) {
 		peerset_handle_removal(node);
 	}
-}
-
-void peerset_note_partner(struct raft_node *node, const struct peerid *peer)
-{
-	struct join_partner *all = node->peerset.partners, *place = all;
-
-	for (size_t i = 1; i < CONSENSUS_PEERS_MAX && !peerid_equal(&place->peer, peer); i++)
-		if (peerid_equal(&all[i].peer, peer) || all[i].until_ms < place->until_ms)
-			place = &all[i];
-	*place = (struct join_partner){ *peer, clock_mono_ms() + PARTNER_MS };
 }
 
 bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)

@@ -444,6 +444,9 @@ bool peerset_is_join_target(const struct raft_node *node, const struct peerid *p
  * Once this peer has received the peerset, the result is false. */
 bool peerset_is_contact(const struct raft_node *node, const struct peerid *peer);
 
+/* Records that @peer may be joining through this peer, or the other way round. */
+void peerset_note_partner(struct raft_node *node, const struct peerid *peer);
+
 /* ---- availability.c ---- */
 
 /* Returns 0 if changes can be proposed now, or -errno with the reason in @e, such as -EHOSTUNREACH
@@ -527,9 +530,6 @@ void peerset_handle_frame(struct raft_node *node, const struct peerid *from,
 
 /* Implements consensus_ops.join: starts to join the cluster of request->peer. */
 void peerset_join(struct consensus *consensus, struct consensus_peer *request);
-
-/* Records that @peer is joining through this peer, or the other way round. */
-void peerset_note_partner(struct raft_node *node, const struct peerid *peer);
 
 /* Implements consensus_ops.joins_with. */
 bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer);

@@ -109,6 +109,7 @@ lead_from_behind_nat() {
 	ours_start "$relay"
 }
 
+# bats test_tags=extended
 @test "a member relays nothing for a peer that it does not trust, and the next one is asked" {
 	timers link_grace=1s
 	ours_init 3
@@ -177,6 +178,7 @@ lead_from_behind_nat() {
 	[[ $output == *"Open TCP port 4001 on $(host_ip 2), or set fuse.relay"* ]]
 }
 
+# bats test_tags=extended
 @test "a Go peer behind NAT answers status queries through a relay, and gets answers" {
 	skip_without_go
 	skip_without_kubo
@@ -193,6 +195,7 @@ lead_from_behind_nat() {
 
 @test "in raft mode, peers behind NAT join a leader behind another NAT, and continue after a restart of all" {
 	local n
+	timers join_partner=3s
 	lead_from_behind_nat
 
 	stage "one peer joins with an invitation, and one through peers/add"
@@ -223,6 +226,7 @@ lead_from_behind_nat() {
 	wait_for 10 fails is_connected 4 5
 }
 
+# bats test_tags=extended
 @test "in raft mode, a peer behind NAT that has lost its disk is readmitted by a leader behind another NAT" {
 	lead_from_behind_nat
 	raft_join 4 1
