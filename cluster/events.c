@@ -179,10 +179,10 @@ static void on_holes_changed(void *arg)
 	verdicts_note_holes(arg);
 }
 
-static enum choice choice_of(void *arg, const struct pin *pin)
+static enum choice choice_of(void *arg, const struct pin *pin, bool is_in_pinset)
 {
 	const struct cluster *cluster = arg;
-	const enum choice inherited = renames_note(cluster, pin);
+	const enum choice inherited = is_in_pinset ? renames_note(cluster, pin) : CHOICE_AUTO;
 
 	return inherited != CHOICE_AUTO ? inherited
 					: choices_of_pin(cluster, &cluster->opt.self, pin);

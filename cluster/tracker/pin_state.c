@@ -86,16 +86,18 @@ int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid)
 
 /* ---- what is required of Kubo ---- */
 
-static enum choice choice_of(const struct tracker *tracker, const struct pin *pin)
+static enum choice choice_of(const struct tracker *tracker, const struct pin *pin,
+			     bool is_in_pinset)
 {
 	const struct tracker_events *events = &tracker->opt.events;
 
-	return events->choice_of ? events->choice_of(events->arg, pin) : CHOICE_AUTO;
+	return events->choice_of ? events->choice_of(events->arg, pin, is_in_pinset) : CHOICE_AUTO;
 }
 
-bool pin_state_is_declined(const struct tracker *tracker, const struct pin *pin)
+bool pin_state_is_declined(const struct tracker *tracker, const struct pin *pin, bool is_in_pinset)
 {
-	return choice_declines(choice_of(tracker, pin), atomic_load(&tracker->standing));
+	return choice_declines(choice_of(tracker, pin, is_in_pinset),
+			       atomic_load(&tracker->standing));
 }
 
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin)
@@ -104,7 +106,7 @@ enum want pin_state_want(const struct tracker *tracker, const struct pin_row *ro
 		return WANT_NOTHING;
 	if (pin->type == PIN_TYPE_META)
 		return WANT_SHARDED;
-	if (!choice_holds(choice_of(tracker, pin), atomic_load(&tracker->standing), pin,
+	if (!choice_holds(choice_of(tracker, pin, true), atomic_load(&tracker->standing), pin,
 			  &tracker->opt.self))
 		return WANT_REMOTE;
 	return pin->max_depth == PIN_DEPTH_DIRECT ? WANT_DIRECT : WANT_RECURSIVE;

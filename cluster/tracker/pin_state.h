@@ -90,8 +90,9 @@ int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid);
  * caller has initialized. */
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin);
 
-/* Returns whether this peer wants no copy of @pin, so that it fetches none to hand it over. */
-bool pin_state_is_declined(const struct tracker *tracker, const struct pin *pin);
+/* Returns whether this peer wants no copy of @pin, so that it fetches none to hand it over.
+ * @is_in_pinset is passed to tracker_events.choice_of. */
+bool pin_state_is_declined(const struct tracker *tracker, const struct pin *pin, bool is_in_pinset);
 
 /* Returns whether the pin in @row is a direct pin, whichever peers it is allocated to. Decodes the
  * pin into @pin, which the caller has initialized. */

@@ -342,7 +342,7 @@ void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
 	if (!op)
 		return; /* if memory is short, the next round finds the copy */
 	op->want = want;
-	op->is_declined = pin_state_is_declined(tracker, &tracker->pin);
+	op->is_declined = pin_state_is_declined(tracker, &tracker->pin, true);
 	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
 	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
 	if (rescue_has(tracker, &op->cid) || frames_has(&tracker->frames, &op->cid) ||

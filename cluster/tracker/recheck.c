@@ -290,7 +290,7 @@ static bool would_refill(const struct tracker *tracker, const struct store_txn *
 	struct partial_copy copy;
 
 	if (!atomic_load(&tracker->has_chosen) || pin->name.n == 0 ||
-	    !pin_state_is_declined(tracker, pin))
+	    !pin_state_is_declined(tracker, pin, false))
 		return false;
 	return record->is_gone ||
 	       (partial_read(txn, &pin->cid, &copy) ? !copy.was_whole : record->checked_ns == 0);

@@ -154,8 +154,9 @@ struct tracker_events {
 	bool (*ask_for_blocks)(void *arg, struct block_question *question);
 	/* Reports that a partial copy (store/holes.h) is new, has other holes, or is healed. */
 	void (*holes_changed)(void *arg);
-	/* Returns this peer's choice for @pin. Unlike the others, it runs on any thread. */
-	enum choice (*choice_of)(void *arg, const struct pin *pin);
+	/* Returns this peer's choice for @pin, which may be from a record unless it @is_in_pinset.
+	 * Unlike the others, it runs on any thread. */
+	enum choice (*choice_of)(void *arg, const struct pin *pin, bool is_in_pinset);
 	void *arg;
 };
 
