@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/members/choices.h"
 #include "cluster/safety/rights.h"
 #include "daemon/daemon.h"
 #include "daemon/go_raft.h"
@@ -143,6 +144,8 @@ static int check_data(const struct options *options, const struct config *config
 		return access(store.s, R_OK) < 0 ? err_sys(e, -errno, "%s", store.s) : 0;
 	if (r == 0)
 		r = check_files(config->folder, data, e);
+	if (r == 0 && !options->offline)
+		r = choices_check(data, e);
 	return r == 0 && config->consensus == CONFIG_RAFT ? can_make(raft, e) : r;
 }
 

@@ -53,6 +53,9 @@ uint64_t choices_version(const struct cluster *cluster);
  * writes them to the audit log. Returns NULL if memory is short. */
 struct cluster_request *choices_request(const struct named_choice *changes, size_t n);
 
+/* Returns the error with which the choices in @data_folder would make a start fail, or 0. */
+int choices_check(const char *data_folder, struct err *e);
+
 /* ---- only for cluster/ and folders/, on the loop's thread ---- */
 
 /*

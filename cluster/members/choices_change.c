@@ -128,37 +128,57 @@ static bool adopt_names(struct choices *choices, struct buf *names)
 	return true;
 }
 
-/* Without its choices, the peer would fill its disk, or give up copies that its user needs. So it
- * starts only offline, where it does neither. */
-static int load_own(struct cluster *cluster, struct err *e)
+/* Fills the empty @names from the file. Returns 1, 0 if there is no file, -EIO or -ENOMEM. */
+static int read_own(const char *data_folder, struct buf *names, struct err *e)
 {
-	const struct path path = path_in(cluster->opt.data_folder, OWN_FILE);
-	struct buf text = BUF_INIT(0), names = BUF_INIT(0);
-	struct choices *choices = cluster->choices;
+	const struct path path = path_in(data_folder, OWN_FILE);
+	struct buf text = BUF_INIT(0);
 	json_t *doc = NULL;
 	int r = path_read(path.s, OWN_FILE_MAX, &text, NULL);
 
 	if (r == 0) {
 		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
-		r = read_names(doc, &names);
+		r = read_names(doc, names);
 	}
-	if (r == 0)
-		adopt_names(choices, &names);
 	json_decref(doc);
-	buf_deinit(&names);
 	buf_deinit(&text);
 	if (r == 0 || path_error_is_absence(r))
-		return 0;
+		return r == 0;
 	if (r == -ENOMEM)
-		return r;
+		return err_sys(e, r, "cannot read %s", path.s);
+	return err_set(
+	    e, -EIO,
+	    "cannot read from %s which folders this machine keeps: %s. Repair the file, or "
+	    "replace it by one with the text {}, start again, and repeat the choices in "
+	    "status/keep",
+	    path.s, r == -EBADMSG || r == -EFBIG ? "the file is damaged" : strerror(-r));
+}
+
+int choices_check(const char *data_folder, struct err *e)
+{
+	struct buf names = BUF_INIT(0);
+	const int r = read_own(data_folder, &names, e);
+
+	buf_deinit(&names);
+	return r < 0 ? r : 0;
+}
+
+/* Without its choices, the peer would fill its disk, or give up copies that its user needs. So it
+ * starts only offline, where it does neither. */
+static int load_own(struct cluster *cluster, struct err *e)
+{
+	struct choices *choices = cluster->choices;
+	struct buf names = BUF_INIT(0);
+	const int r = read_own(cluster->opt.data_folder, &names, &choices->unreadable);
+
+	if (r == 1)
+		adopt_names(choices, &names);
+	buf_deinit(&names);
+	if (r >= 0)
+		return 0;
+	if (!cluster->opt.offline || r == -ENOMEM)
+		return err_set(e, r, "%s", choices->unreadable.msg);
 	atomic_store(&choices->has_chosen, true);
-	err_set(&choices->unreadable, -EIO,
-		"cannot read from %s which folders this machine keeps: %s. Repair the file, or "
-		"replace it by one with the text {}, start again, and repeat the choices in "
-		"status/keep",
-		path.s, r == -EBADMSG || r == -EFBIG ? "the file is damaged" : strerror(-r));
-	if (!cluster->opt.offline)
-		return err_set(e, -EIO, "%s", choices->unreadable.msg);
 	log_warn("%s", choices->unreadable.msg);
 	return 0;
 }

@@ -127,6 +127,7 @@ TEST_WITH(with_damaged_choices_a_peer_starts_only_offline_and_says_what_to_do, s
 		struct err e = { 0 };
 
 		folder_put(*state, "choices", texts[i]);
+		assert_int_equal(-EIO, choices_check(*state, NULL));
 		assert_int_equal(-EIO, restart(&e));
 		assert_non_null(strstr(e.msg, "status/keep"));
 	}
