@@ -5,7 +5,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "net/connection/fifo.h"
 #include "net/connection/noise_handshake.h"
 
 #define LENGTH 2 /* bytes of the length before each message; big-endian */
@@ -17,7 +16,10 @@ struct noise {
 	struct peerid expected;
 	struct noise_handshake handshake;
 	struct noise_secrets *secrets; /* NULL after a failure */
-	struct fifo in; /* received messages with their length prefixes, the last one incomplete */
+	uint8_t
+	    prefix[LENGTH]; /* The length of the next message, of which @n_prefix bytes are here. */
+	size_t n_prefix;
+	struct buf in; /* The start of a message that arrives in pieces. */
 };
 
 static size_t length_get(const uint8_t *data)
@@ -81,7 +83,7 @@ void noise_free(struct noise *noise)
 	if (!noise)
 		return;
 	sodium_free(noise->secrets); /* also wipes the keys */
-	fifo_clear(&noise->in);
+	buf_deinit(&noise->in);
 	free(noise);
 }
 
@@ -165,27 +167,46 @@ static int check_length(const struct noise *noise, size_t len, struct err *e)
 	return 0;
 }
 
+/* Consumes the next bytes of one message, and counts them in @used. A message is copied only if it
+ * arrives in pieces. */
+static int take_piece(struct noise *noise, const uint8_t *data, size_t len, size_t *used,
+		      struct buf *out, struct buf *plain, struct err *e)
+{
+	const size_t size = length_get(noise->prefix), missing = size - noise->in.len;
+	int r;
+
+	if (noise->n_prefix < LENGTH) {
+		noise->prefix[noise->n_prefix++] = *data;
+		*used = 1;
+		return noise->n_prefix < LENGTH ? 0
+						: check_length(noise, length_get(noise->prefix), e);
+	}
+	*used = len < missing ? len : missing;
+	if (*used < size) {
+		r = buf_reserve(&noise->in, missing);
+		if (r < 0)
+			return err_sys(e, r, "receiving %zu bytes", size);
+		buf_append(&noise->in, data, *used);
+		if (*used < missing)
+			return 0;
+		data = noise->in.data;
+	}
+	r = take_message(noise, data, size, out, plain, e);
+	noise->n_prefix = 0;
+	buf_deinit(&noise->in);
+	return r;
+}
+
 int noise_feed(struct noise *noise, const uint8_t *data, size_t len, struct buf *out,
 	       struct buf *plain, struct err *e)
 {
 	size_t before = out->len;
-	int r;
+	int r = 0;
 
 	if (noise->state == NOISE_FAILED)
 		return err_set(e, -EPROTO, "the Noise channel has failed before");
-	r = fifo_append(&noise->in, data, len);
-	if (r < 0)
-		err_sys(e, r, "receiving %zu bytes", len);
-	while (r == 0 && fifo_len(&noise->in) >= LENGTH) {
-		const uint8_t *message = fifo_front(&noise->in);
-		size_t size = length_get(message);
-
-		r = check_length(noise, size, e);
-		if (r < 0 || fifo_len(&noise->in) - LENGTH < size)
-			break;
-		r = take_message(noise, message + LENGTH, size, out, plain, e);
-		fifo_take(&noise->in, LENGTH + size);
-	}
+	for (size_t used = 0; r == 0 && len > 0; data += used, len -= used)
+		r = take_piece(noise, data, len, &used, out, plain, e);
 	if (r == 0)
 		return 0;
 	noise->state = NOISE_FAILED;

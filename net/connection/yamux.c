@@ -333,8 +333,17 @@ static void notify_waiting(struct yamux *yamux)
 
 int yamux_drain(struct yamux *yamux, struct buf *out)
 {
-	int r = buf_reserve(out, yamux->urgent.len + yamux->out.len);
+	int r;
 
+	/* A large buffer would be freed below, so it is handed over without a copy. */
+	if (yamux->out.cap > OUT_KEEP && yamux->urgent.len == 0 && !out->data &&
+	    out->max >= yamux->out.cap) {
+		out->data = yamux->out.data;
+		out->len = yamux->out.len;
+		out->cap = yamux->out.cap;
+		buf_init(&yamux->out, yamux->out.max);
+	}
+	r = buf_reserve(out, yamux->urgent.len + yamux->out.len);
 	if (r < 0)
 		return r;
 	buf_append(out, yamux->urgent.data, yamux->urgent.len);

@@ -104,7 +104,9 @@ static size_t write_frame(struct yamux_stream *stream, const uint8_t *data, size
 		return 0;
 	frame.length = (uint32_t)n;
 	yamux_frame_put(&frame, head);
-	if (buf_reserve(&yamux->out, YAMUX_HEADER + n) < 0) {
+	/* More frames usually follow a large one, and growing in steps would copy them all. */
+	if (buf_reserve(&yamux->out,
+			YAMUX_HEADER + (n > YAMUX_FRAME_MAX / 2 ? yamux_room(yamux) : n)) < 0) {
 		yamux_fail(yamux, -ENOMEM, "out of memory for data to send", frame.length);
 		return 0;
 	}
