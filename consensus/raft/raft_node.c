@@ -190,6 +190,18 @@ static int receive_libraft(struct raft_node *node, const struct peerid *from,
 	return core_received(node->core, hello->id, peerid_text(from).s, body, n, data, len, e);
 }
 
+/* The peerset can lack a member if this peer has not received the whole log yet, or has been
+ * offline. Only a leader ends that, and its election may need a circuit. */
+static bool may_be_unknown_member(const struct raft_node *node, const struct peerid *peer,
+				  const struct transport_hello *hello)
+{
+	struct peerid leader;
+
+	return !node->peer.voted ||
+	       (!raft_node_leader(node, &leader) && !peerset_is_member(node, peer, hello) &&
+		folder_same_epoch(hello->cluster, node->peer.cluster));
+}
+
 static int on_frame(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		    uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		    struct err *e)
@@ -204,9 +216,9 @@ static int on_frame(void *arg, const struct peerid *from, const struct transport
 	if (!node->closing && kind == FRAME_STATE &&
 	    folder_is_later(node->peer.cluster, hello->cluster))
 		peerset_send_hello(node, from);
-	/* The sender counts this peer as a member, and may be its only way to the leader. This peer
-	 * has lost its log, or has not received all of it, so its peerset can lack the sender. */
-	if (kind == FRAME_STATE && n > 0 && !node->peer.voted)
+	/* The sender counts this peer as a member, and either of them may need the other as a
+	 * relay. */
+	if (kind == FRAME_STATE && n > 0 && may_be_unknown_member(node, from, hello))
 		peerset_note_partner(node, from);
 	if (kind == FRAME_LIBRAFT && !node->closing)
 		return receive_libraft(node, from, hello, body, n, data, len, e);
