@@ -5,9 +5,9 @@
 
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
-#include "tests/sim/world/system/network.h"
 #include "tests/sim/world/tally.h"
 
 #define RECOVERY_TIME (3 * MINUTE) /* for new connections, retries, and the wait of the step */
@@ -19,7 +19,7 @@ static bool has_outage(const struct machine *machine)
 	const struct node *node = node_of(machine);
 
 	each_machine (other)
-		if (is_member(other) && network_is_cut(machine, other))
+		if (is_member(other) && routes_are_apart(machine, other))
 			return true;
 	return !peer_of(machine) || machine->is_frozen || machine->is_disk_full ||
 	       machine->clock_error_ns != 0 || !node->run || node->is_blocked || node->collection;

@@ -8,6 +8,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -103,6 +104,7 @@ static void live_a_day(void)
 			stop(machine);
 		if (choose(3) != 0)
 			continue;
+		roam(machine);
 		if (choose(3) == 0)
 			unplug(machine);
 		start(machine);
@@ -179,6 +181,7 @@ static struct cost live_for(unsigned days)
 	settle();
 	remove_conflict_copies();
 	settle();
+	expect_routes();
 	need(peer_call(alice, read_cost, &cost) == 0);
 	tell("the cost: %llu pins, %llu earlier versions, a version vector of %llu bytes, %llu "
 	     "blocks, and a store of %llu kB",
@@ -219,6 +222,7 @@ static void expect_no_growth(const char *what, uint64_t before, uint64_t after)
 
 static void move_in(void)
 {
+	use_routers(4);
 	set_up_cluster(4);
 	for (unsigned folder = 0; folder < FOLDERS; folder++)
 		change_a_file(alice, folder);

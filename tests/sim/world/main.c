@@ -62,7 +62,8 @@ static const struct scenario *scenario_at(unsigned index)
 							 copy_scenarios,
 							 keeping_scenarios,
 							 rescue_scenarios,
-							 declined_scenarios, frame_scenarios,
+							 declined_scenarios,
+							 frame_scenarios,
 							 forgetting_scenarios,
 							 report_scenarios,
 							 unit_scenarios,
@@ -72,6 +73,7 @@ static const struct scenario *scenario_at(unsigned index)
 							 last_version_scenarios,
 							 lost_merge_scenarios,
 							 lost_base_scenarios,
+							 relay_scenarios,
 							 choice_scenarios };
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)

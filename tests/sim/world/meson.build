@@ -20,7 +20,7 @@ world = executable('world',
   'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'salvages.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
   'causes.c', 'dumps.c', 'earlier.c', 'files_state.c', 'loss_steps.c', 'losses.c', 'random_end.c', 'random_users.c', 'record_ages.c', 'tally.c',
   'declined_scenarios.c', 'frame_scenarios.c', 'hole_scenarios.c', 'last_version_scenarios.c', 'lost_base_scenarios.c', 'lost_merge_scenarios.c', 'time_scenarios.c',
-  'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
+  'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c', 'relay_scenarios.c', 'routes.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
 test('world_scenarios', world, args: '--scenarios', suite: long_sim, priority: 1, protocol: 'tap', timeout: 300)

@@ -12,6 +12,7 @@
 #include "daemon/daemon_internal.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/pin_clients.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -83,12 +84,17 @@ static struct raft_status status_of(struct machine *machine)
 	return status;
 }
 
+bool raft_is_leader(struct machine *machine)
+{
+	return status_of(machine).leads;
+}
+
 /* Returns the leader more often than the others. */
 static struct machine *choose_victim(void)
 {
 	if (choose(3) == 0)
 		each_member (machine)
-			if (status_of(machine).leads)
+			if (raft_is_leader(machine))
 				return machine;
 	return &machines[choose(n_members)];
 }
@@ -151,7 +157,7 @@ static void change_the_clock(struct machine *machine)
 
 static void (*const faults[])(struct machine *machine) = {
 	kill_pinfs,    shut_down, suspend,      cut_power,      cut_power_in_a_sync, cut_all_power,
-	fill_the_disk, unplug,    cut_one_link, isolate_a_pair, change_the_clock,
+	fill_the_disk, unplug,    cut_one_link, isolate_a_pair, change_the_clock,    roam,
 };
 
 /* ---- recovery ---- */
@@ -245,7 +251,7 @@ static void expect_whole_cluster(void)
 
 /* ---- changes of the membership ---- */
 
-static void lose_the_disk(struct machine *machine)
+void raft_lose_disk(struct machine *machine)
 {
 	const struct path pinset = path_in(peer_of(machine)->data_folder, "");
 	const struct path log = path_in(peer_of(machine)->raft_folder, "");
@@ -289,6 +295,7 @@ static void begin(void)
 	tell("the cluster has %u peers, which keep about %d entries; a packet takes up to %s",
 	     n_members, log_length, duration_text(packet_time).s);
 	network_set_delay(packet_time);
+	choose_routers(n_members);
 	peers_use_raft();
 	peers_configure(json_pack("{s{si}s{s{sssisi}}}", "fuse", "max_unpins", -1, "consensus",
 				  "raft", "wait_for_leader_timeout", "5s", "snapshot_threshold",
@@ -353,6 +360,7 @@ static void finish(void)
 	wait_for(SECOND);
 	expect_of_all(has_pinset_of_alice, "has another pinset than alice");
 	clients_check(alice);
+	expect_routes();
 }
 
 void raft_run(void)
@@ -374,7 +382,7 @@ void raft_run(void)
 				wait_for(POLL_TIME);
 			hurry();
 			if (has_imports || choose(2) == 0)
-				lose_the_disk(choose_victim());
+				raft_lose_disk(choose_victim());
 			else
 				remove_member();
 		}

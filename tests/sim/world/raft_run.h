@@ -4,5 +4,13 @@
  */
 #pragma once
 
+#include "tests/sim/world/system/machine.h"
+
 /* Returns if no fault was found. */
 void raft_run(void);
+
+/* Returns whether the peer of @machine runs, and takes itself for the leader. */
+bool raft_is_leader(struct machine *machine);
+
+/* Cuts the power of a running machine, and removes its pinset and its log. */
+void raft_lose_disk(struct machine *machine);

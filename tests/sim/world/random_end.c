@@ -8,6 +8,7 @@
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/random_users.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -169,6 +170,7 @@ void random_end(const struct run_events *events)
 {
 	set_clocks_right();
 	settle();
+	expect_routes();
 	keeping_check();
 	dismiss_reports(events);
 	if (events->dead || losses_look_at_heads() != HEADS_ARE_WHOLE) {

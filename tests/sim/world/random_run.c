@@ -14,6 +14,7 @@
 #include "tests/sim/world/random_end.h"
 #include "tests/sim/world/random_users.h"
 #include "tests/sim/world/reports.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -370,6 +371,7 @@ static void expect_quick_arrival(struct machine *machine)
 	int write;
 
 	settle();
+	routes_await_keepalives();
 	if (losses_look_at_heads() != HEADS_ARE_WHOLE)
 		return;
 	path = any_file(machine);
@@ -392,6 +394,11 @@ static void read_the_reports(struct machine *machine)
 static void look_for_problems(struct machine *machine)
 {
 	expect_problem_if_stuck();
+}
+
+static void look_at_the_routes(struct machine *machine)
+{
+	expect_routes();
 }
 
 /* ---- backups, dumps and new machines ---- */
@@ -518,6 +525,8 @@ static const struct step {
 	{ choose_copies, 10, OPTIONAL },
 	{ remove_a_hole, 15, OPTIONAL },
 	{ go_offline, 50, ANY_STATE },
+	{ roam, 25, OPTIONAL | ANY_STATE },
+	{ look_at_the_routes, 20, ANY_STATE },
 	{ mend, 130, ANY_STATE },
 	{ crash, 25, OPTIONAL | HARMS },
 	{ crash_while_storing, 30, OPTIONAL | HARMS },
@@ -580,6 +589,8 @@ static void begin(void)
 	const int64_t transfer = choose_duration(MILLISECOND, 2 * SECOND);
 
 	n_members = peers_have_raft() ? 3 : 2 + (unsigned)choose(2);
+	if (choose_routers(MEMBERS_MAX))
+		n_members = choose(3) == 0 ? MEMBERS_MAX : 3;
 	tell("the cluster uses %s; a packet takes up to %s, and a block %s more",
 	     peers_have_raft() ? "raft" : "crdt", duration_text(delay).s,
 	     duration_text(transfer).s);

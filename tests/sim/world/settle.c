@@ -18,9 +18,9 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/reports.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/disk.h"
-#include "tests/sim/world/system/network.h"
 #include "tests/sim/world/tally.h"
 
 #define POLL_TIME (2 * SECOND)
@@ -729,7 +729,7 @@ static int check_finished(struct machine *machine, struct machine **ret_other)
 		return err_set(&obstacle, -EAGAIN, "%s lacks a copy", machine->name);
 	each_machine (other) {
 		if (other == machine || !is_running_member(other) ||
-		    network_is_cut(machine, other) || list_finished(other, &other_tops) < 0 ||
+		    routes_are_apart(machine, other) || list_finished(other, &other_tops) < 0 ||
 		    have_same_versions(&tops, &other_tops))
 			continue;
 		*ret_other = other;

@@ -16,6 +16,7 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/record_ages.h"
+#include "tests/sim/world/routes.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -84,7 +85,8 @@ static void boot(struct machine *machine)
 	if (!machine->is_on)
 		network_set_power(machine, true);
 	node_start(node_of(machine));
-	if (!peer_of(machine) && !peer_start(machine, has_address ? first_member : NULL))
+	if (!peer_of(machine) &&
+	    !peer_start(machine, has_address ? routes_find_entry(machine, first_member) : NULL))
 		tell("the pinfs of %s does not start on the full disk", machine->name);
 }
 
@@ -476,6 +478,7 @@ void cut_link(struct machine *a, struct machine *b)
 {
 	tell("the network between %s and %s fails", a->name, b->name);
 	judge_note_trouble();
+	causes_note_outage();
 	network_set_link(a, b, false);
 }
 
@@ -710,6 +713,7 @@ void mend(struct machine *machine)
 	if (machine->is_disk_full)
 		set_disk_full(machine, false);
 	end_collection(machine);
+	replace_dead_server(machine);
 	start(machine);
 	each_machine (other)
 		is_cut_off |= is_member(other) && network_is_cut(machine, other);

@@ -288,3 +288,14 @@ bool wires_fetch(const struct node *node, const struct node *other, const struct
 	send_message(wire, MESSAGE_WANT, cid);
 	return false;
 }
+
+bool wires_await_part(const struct node *node, int64_t bound)
+{
+	for (int64_t waited = 0; waited < bound; waited += MILLISECOND) {
+		list_each_entry (const struct wire, wire, &wires, item)
+			if (wire->node == node && wire->input.len > 0)
+				return true;
+		fiber_sleep(MILLISECOND);
+	}
+	return false;
+}

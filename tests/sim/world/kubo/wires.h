@@ -35,3 +35,6 @@ void wires_close(const struct node *node, const struct node *other);
 /* Returns true if the block @cid has just arrived from @other, which must have it. Otherwise, it
  * asks for the block if there is a wire, and the caller tries again later. */
 bool wires_fetch(const struct node *node, const struct node *other, const struct cid *cid);
+
+/* Waits until @node has received only a part of a block. Returns false if @bound passes first. */
+bool wires_await_part(const struct node *node, int64_t bound);

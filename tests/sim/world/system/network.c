@@ -369,17 +369,6 @@ static bool reach_listener(struct tcp *tcp, struct machine *far, const struct so
 	return false;
 }
 
-REPLACE("socketpair", int replaced_socketpair(int family, int type, int protocol, int ret[2]))
-{
-	struct tcp *a = new_tcp(fiber_machine()), *b = new_tcp(fiber_machine());
-
-	a->own = b->own = (struct sockaddr_in){ .sin_family = AF_UNIX };
-	pair_up(a, b);
-	ret[0] = descriptor_open(&a->descriptor, &tcp_ops);
-	ret[1] = descriptor_open(&b->descriptor, &tcp_ops);
-	return 0;
-}
-
 /* No other kind of socket exists, so nothing reaches the real network. */
 REPLACE("socket", int replaced_socket(int family, int type, int protocol))
 {

@@ -4,7 +4,7 @@
  * wait, and arrive when the link is back, unless a program has given up by then.
  *
  * A machine is in the open network, or behind a router. A router silently drops the dials from
- * outside, but translates no addresses. Loopback and socket pairs have no delay and no faults.
+ * outside, but translates no addresses. Loopback has no delay and no faults.
  */
 #pragma once
 

@@ -1,0 +1,241 @@
+/* Scenarios with machines that cannot be dialled. bob and carol are laptops behind different
+ * routers. The servers hold no copies, so content can pass only through a tunnel. */
+#include "tests/sim/world/kubo/wires.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/raft_run.h"
+#include "tests/sim/world/routes.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+
+#define CONNECT_TIME (20 * SECOND)
+#define FAILOVER_TIME (70 * SECOND) /* A keepalive must first find the silent connection. */
+#define ELECTIONS_MAX 20
+
+static void set_up_laptops(enum role server)
+{
+	network_set_delay(25 * MILLISECOND);
+	move_machine(bob, 1);
+	move_machine(carol, 2);
+	set_up(alice, server);
+	add_member(bob, HOLDER);
+	add_member(carol, HOLDER);
+}
+
+static void connect_laptops(void)
+{
+	peers_use_relays();
+	set_up_laptops(ON_DEMAND);
+	expect_routes_within(CONNECT_TIME);
+	settle();
+}
+
+/* The server has a copy of what the judge has read there, so this check precedes an agreement. */
+static void expect_transfer(int64_t bound, const char *path)
+{
+	expect_within(bound, carol, path, save_large(bob, path));
+}
+
+static void expect_green(void)
+{
+	settle();
+	if (!expect_no_problem_if_whole())
+		wrong("the cluster should be whole");
+}
+
+static void two_laptops_that_cannot_meet_hold_the_two_copies_of_a_folder(void)
+{
+	connect_laptops();
+	expect_transfer(STORE_TIME, "trip/film.mp4");
+	set_copies(bob, "trip", "2");
+	expect_transfer(2 * STORE_TIME, "trip/second.mp4");
+	expect_green();
+	expect_own_copy(carol);
+}
+
+static void one_open_port_on_one_machine_suffices(void)
+{
+	set_kubo_port(alice, false);
+	connect_laptops();
+	expect_within(STORE_TIME, carol, "trip/film.mp4", save_large(alice, "trip/film.mp4"));
+	expect_green();
+}
+
+static void lose_the_relay(void (*fault)(struct machine *machine), int64_t bound)
+{
+	struct cid leaf;
+	int film;
+
+	connect_laptops();
+	add_member(dave, ON_DEMAND);
+	settle();
+	network_set_delay(200 * MILLISECOND);
+	film = save_large(bob, "trip/film.mp4");
+	if (!wires_await_part(node_of(carol), STORE_TIME))
+		wrong("the transfer does not begin");
+	fault(routes_find_relay(bob, carol));
+	leaf = leaf_of(bob, "trip/film.mp4");
+	expect_healed(bound, carol, &leaf);
+	expect_within(STORE_TIME, carol, "trip/film.mp4", film);
+	expect_routes_within(CONNECT_TIME);
+	expect_green();
+}
+
+static void a_second_relay_takes_over_when_the_first_is_killed_in_a_transfer(void)
+{
+	lose_the_relay(kill_pinfs, CONNECT_TIME);
+}
+
+static void a_second_relay_takes_over_when_the_first_falls_silent_in_a_transfer(void)
+{
+	lose_the_relay(cut_power, FAILOVER_TIME);
+}
+
+static void a_laptop_that_moves_connects_again(void)
+{
+	connect_laptops();
+	move_machine(carol, 3);
+	expect_transfer(FAILOVER_TIME, "trip/film.mp4");
+	expect_green();
+}
+
+static void direct_connections_replace_a_circuit_and_its_tunnel(void)
+{
+	peers_use_relays();
+	set_up(alice, ON_DEMAND);
+	cut_link(bob, carol);
+	add_member(bob, HOLDER);
+	add_member(carol, HOLDER);
+	expect_routes_within(CONNECT_TIME);
+	expect_transfer(STORE_TIME, "trip/film.mp4");
+	plug_in(bob);
+	expect_routes();
+	cut_power(alice);
+	expect_transfer(STORE_TIME, "work/talk.mp4");
+	expect_green();
+}
+
+static void a_tunnel_ends_when_the_port_of_either_kubo_opens(void)
+{
+	peers_use_relays();
+	set_kubo_port(alice, false);
+	set_kubo_port(bob, false);
+	set_up_cluster(2);
+	for (struct machine *machine = alice; machine <= bob; machine++) {
+		expect_routes_within(CONNECT_TIME);
+		set_kubo_port(machine, true);
+		expect_routes();
+		set_kubo_port(machine, false);
+		node_disconnect(node_of(alice), node_of(bob));
+	}
+}
+
+static void expect_laptops_to_stay_apart(void)
+{
+	for (int i = 0; i < 120; i++) {
+		wait_for(SECOND);
+		if (routes_find_relay(bob, carol) ||
+		    node_is_connected(node_of(bob), node_of(carol)))
+			wrong("the laptops have found a way around their routers");
+	}
+	if (!files_has_problem(bob, PROBLEM_PEER_PORT_CLOSED))
+		wrong("bob should report the missing connection");
+}
+
+static void without_the_setting_nothing_is_relayed_or_tunnelled(void)
+{
+	set_kubo_port(alice, false);
+	set_up_laptops(HOLDER);
+	expect_laptops_to_stay_apart();
+	if (node_is_connected(node_of(alice), node_of(bob)))
+		wrong("a tunnel leads around the closed port");
+}
+
+static void a_server_without_the_setting_is_no_relay(void)
+{
+	move_machine(bob, 1);
+	move_machine(carol, 2);
+	set_up(alice, HOLDER);
+	peers_use_relays();
+	add_member(bob, HOLDER);
+	add_member(carol, HOLDER);
+	expect_laptops_to_stay_apart();
+}
+
+static void a_raft_leader_need_not_be_reachable_even_for_a_join(void)
+{
+	peers_use_raft();
+	peers_use_relays();
+	set_up(alice, HOLDER);
+	add_member(dave, ON_DEMAND);
+	move_machine(bob, 1);
+	add_member(bob, HOLDER);
+	settle();
+	for (int i = 0; !raft_is_leader(bob); i++) {
+		struct machine *leader = raft_is_leader(alice) ? alice : dave;
+
+		if (i == ELECTIONS_MAX)
+			wrong("bob wins no election");
+		kill_pinfs(leader);
+		wait_for(STORE_TIME);
+		settle();
+	}
+	move_machine(carol, 2);
+	add_member(carol, HOLDER);
+	expect_routes_within(FAILOVER_TIME);
+	settle();
+	expect_within(STORE_TIME, bob, "trip/film.mp4", save_large(carol, "trip/film.mp4"));
+	expect_green();
+	if (!raft_is_leader(bob))
+		wrong("bob should still lead");
+}
+
+static void the_only_relay_of_a_raft_cluster_may_lose_its_log(void)
+{
+	peers_use_raft();
+	connect_laptops();
+	raft_lose_disk(alice);
+	start(alice);
+	expect_transfer(FAILOVER_TIME, "trip/film.mp4");
+	expect_green();
+}
+
+/* alice can learn of carol and erin only from a leader, whose election needs her as a relay. */
+static void a_relay_serves_the_raft_members_that_have_joined_in_its_absence(void)
+{
+	struct machine *const erin = &machines[4];
+
+	peers_use_raft();
+	peers_use_relays();
+	move_machine(bob, 1);
+	move_machine(carol, 2);
+	move_machine(erin, 3);
+	set_up(dave, ON_DEMAND);
+	add_member(alice, ON_DEMAND);
+	add_member(bob, HOLDER);
+	settle();
+	stop(alice);
+	add_member(carol, HOLDER);
+	add_member(erin, HOLDER);
+	wait_for(MINUTE);
+	stop(dave);
+	start(alice);
+	expect_routes();
+	expect_transfer(CONNECT_TIME, "trip/film.mp4");
+}
+
+const struct scenario relay_scenarios[] = {
+	SCENARIO(two_laptops_that_cannot_meet_hold_the_two_copies_of_a_folder),
+	SCENARIO(one_open_port_on_one_machine_suffices),
+	SCENARIO(a_second_relay_takes_over_when_the_first_is_killed_in_a_transfer),
+	SCENARIO(a_second_relay_takes_over_when_the_first_falls_silent_in_a_transfer),
+	SCENARIO(a_laptop_that_moves_connects_again),
+	SCENARIO(direct_connections_replace_a_circuit_and_its_tunnel),
+	SCENARIO(a_tunnel_ends_when_the_port_of_either_kubo_opens),
+	SCENARIO(without_the_setting_nothing_is_relayed_or_tunnelled),
+	SCENARIO(a_server_without_the_setting_is_no_relay),
+	SCENARIO(a_raft_leader_need_not_be_reachable_even_for_a_join),
+	SCENARIO(the_only_relay_of_a_raft_cluster_may_lose_its_log),
+	SCENARIO(a_relay_serves_the_raft_members_that_have_joined_in_its_absence),
+	{ NULL, NULL, NULL },
+};
