@@ -2,7 +2,7 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <string.h>
+#include <stdlib.h>
 
 #include "cluster/members/choices.h"
 #include "cluster/members/no_copies.h"
@@ -12,7 +12,7 @@
 #include "content/content.h"
 #include "folders/copies/copies_line.h"
 #include "folders/internal.h"
-#include "folders/merging/splits.h"
+#include "folders/listed.h"
 #include "store/history.h"
 #include "store/pinset.h"
 
@@ -206,28 +206,25 @@ static int check_chosen(struct unwanted *unwanted)
 	return r;
 }
 
-static int check_all_folders(struct unwanted *unwanted, struct folders *folders)
+/* An on-demand peer also declines the names for which it has no choice. */
+static int check_listed(struct unwanted *unwanted, struct folders *folders)
 {
-	struct buf list = BUF_INIT(0);
-	int r = splits_list_present(folders, &list);
-	const uint64_t *serials = (const void *)list.data;
+	struct cid *cids = calloc(LISTED_MAX, sizeof(*cids));
+	const int n = cids ? listed_find(folders, unwanted->txn, cids) : -ENOMEM;
 	char name[NAME_FOLDER_MAX + 1];
-	struct pin_row row;
 	struct pin pin;
+	int r = n < 0 ? n : 0;
 
 	pin_init(&pin);
-	for (size_t i = 0; r == 0 && i < list.len / sizeof(*serials); i++) {
-		r = pinset_row(unwanted->txn, serials[i], &row);
-		if (r == 0)
-			r = pinset_decode(&row, &pin, NULL);
-		if (r == 0)
-			choice_name_of_pin(&pin, name);
-		if (r == 0 && *name)
-			r = report_if_unwanted(unwanted, name);
-		r = r == -ENOENT ? 0 : r; /* The index follows the pinset with a delay. */
+	for (int i = 0; r == 0 && i < n; i++) {
+		r = pinset_read(unwanted->txn, &cids[i], &pin, NULL);
+		if (r < 0)
+			break;
+		choice_name_of_pin(&pin, name);
+		r = report_if_unwanted(unwanted, name);
 	}
 	pin_deinit(&pin);
-	buf_deinit(&list);
+	free(cids);
 	return r;
 }
 
@@ -244,7 +241,7 @@ void folder_choices_problems(struct folders *folders, struct problems *problems)
 		return;
 	r = check_chosen(&unwanted);
 	if (r == 0 && cluster->opt.on_demand)
-		r = check_all_folders(&unwanted, folders);
+		r = check_listed(&unwanted, folders);
 	store_read_end(unwanted.txn);
 	/* A damaged store has a problem of its own, which a failed report would hide. */
 	if (r == -ENOMEM)

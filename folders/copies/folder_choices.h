@@ -33,5 +33,6 @@ int folder_choices_request(struct folders *folders, const struct named_choice *c
 int folder_choices_waits(struct folders *folders, const struct store_txn *txn,
 			 const struct named_choice *choice, struct cid *ret);
 
-/* Reports the folders that no member wants. Private to folders/. */
+/* Reports the folders that no member wants, among those in status/keep and status/copies. Private
+ * to folders/. */
 void folder_choices_problems(struct folders *folders, struct problems *problems);

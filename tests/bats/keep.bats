@@ -25,7 +25,7 @@ choose() {
 	[ -z "$(find "$M/status" -name keep)" ]
 	grep -F status/keep "$M/README"
 	printf 'NO files/My Photos/\r\nyes docs\r\n' | iconv -t UTF-16 >"$K"
-	echo 'no "two\nlines"' >>"$K"
+	printf '%s\n' 'no "two\nlines"' >>"$K"
 	cp "$K" "$saved"
 	diff "$saved" <(printf '%s\n' 'no My Photos' 'yes docs' 'no "two\nlines"')
 	[ ! -s "$M/status/files" ]
