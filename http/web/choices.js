@@ -19,6 +19,13 @@ export function holderNames({ here, others }) {
 	return [...here ? ['this machine'] : [], ...others.map((peer) => peer.up ? nameOf(peer) : `${nameOf(peer)} (offline)`).sort()];
 }
 
+/** The words beside the switch. They begin with this machine, because the switch is about no other one. */
+export function summary({ here, others }) {
+	if (others.length === 0)
+		return here ? 'only here' : 'nowhere';
+	return `${here ? 'here and' : 'not here;'} on ${listed(holderNames({ others }))}`;
+}
+
 /** Says what holds up the handover of @entry if too few machines want it for its number of copies. Otherwise "". */
 export function shortage({ keep: { others, spare }, replication: [min] }) {
 	return others.length + spare < min ? `It is set to ${min} copies, so it stays here until you lower that number or add a machine.` : '';
@@ -46,9 +53,9 @@ async function choose(keep, choice, remark) {
 }
 
 /** Reads the entry again, because another machine may have given the folder up since it was shown. */
-async function switchOff(shownEntry) {
+async function switchOff(shownEntry, choice) {
 	const entry = (await entriesOf('', [shownEntry.name])).find(({ keep }) => keep) ?? shownEntry;
-	const giveUp = () => choose(entry.keep, 'no', shortage(entry) || 'To free up its space after the handover, select the machines beside the switch.');
+	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'To free up its space after the handover, select the machines beside the switch.');
 
 	if (question(entry))
 		ask('Leave only one copy?', question(entry), 'Do not keep it here', giveUp);
@@ -61,26 +68,27 @@ function explanation({ here, choice, waits }) {
 		return waits ? 'This machine does not have all of it yet.' : 'With a complete copy, this machine needs no network for these files.';
 	if (waits && choice === 'no')
 		return 'The copy on this machine stays until other machines have confirmed theirs.';
-	return 'This machine shows the files, and fetches what you open. A former copy uses its disk until you free up space.';
+	return 'This machine shows the files, and fetches what you open. To get the space of a former copy back, free it up in a browser on this machine.';
 }
 
-function openHolders(keep) {
+function openHolders(entry) {
+	const { keep } = entry;
 	const box = openDialog(`Machines that keep ${shown(keep.name)}`, [
 		element('ul', { class: 'names' }, holderNames(keep).map((name) => element('li', {}, name))),
 		element('p', {}, explanation(keep)),
 		element('div', { class: 'row edits' }, !keep.here && !keep.waits && button('Free up space …', '', askToCollect),
 			keep.choice !== 'auto' && button('Forget the choice of this machine', '', async () => {
-				await choose(keep, 'auto');
 				box.close();
+				await (keep.here && !keep.by_default ? switchOff(entry, 'auto') : choose(keep, 'auto'));
 			}))]);
 }
 
 /** Returns the function that shows the switch and the holders of an entry in @cell. The buttons stay, so that they keep the focus. */
 export function holderControls(cell, name) {
 	let entry;
-	const toggle = button('', 'switch edits', () => entry.keep.here ? switchOff(entry) : choose(entry.keep, 'yes'),
+	const toggle = button('', 'switch edits', () => entry.keep.here ? switchOff(entry, 'no') : choose(entry.keep, 'yes'),
 		{ role: 'switch', 'aria-label': `Keep ${shown(name)} on this machine`, title: 'Keep on this machine', hidden: true });
-	const holders = button('', 'link', () => openHolders(entry.keep), { 'aria-haspopup': 'dialog', hidden: true });
+	const holders = button('', 'link', () => openHolders(entry), { 'aria-haspopup': 'dialog', hidden: true });
 
 	cell.append(toggle, holders);
 	return (fresh) => {
@@ -89,6 +97,6 @@ export function holderControls(cell, name) {
 		if (!entry.keep)
 			return;
 		toggle.setAttribute('aria-checked', entry.keep.here);
-		update(holders, listed(holderNames(entry.keep)) || 'no machine');
+		update(holders, summary(entry.keep));
 	};
 }

@@ -67,10 +67,11 @@ static json_t *describe_holders(struct job *job, const struct store_txn *txn, co
 		json_decref(others);
 		return NULL;
 	}
-	return json_pack("{so,ss,sb,sb,so,si}", "name", files_escape(own.name), "choice",
+	return json_pack("{so,ss,sb,sb,sb,so,si}", "name", files_escape(own.name), "choice",
 			 choice_word(own.choice), "waits", r > 0, "here",
-			 cluster_is_holder(job->cluster, pin, self), "others", others, "spare",
-			 spare);
+			 cluster_is_holder(job->cluster, pin, self), "by_default",
+			 choice_holds(CHOICE_AUTO, cluster_standing(job->cluster, self), pin, self),
+			 "others", others, "spare", spare);
 }
 
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)

@@ -63,7 +63,7 @@ function showFolder(main, path, firstView, from, signal) {
 	const search = element('input', { type: 'search', autocomplete: 'off', spellcheck: 'false', placeholder: 'Filter by name', input: () => go({ filter: search.value }) });
 	const head = folderHead(place, search, signal);
 	const marked = selection(place, signal, refresh);
-	const heads = Object.entries({ name: 'Name', size: 'Size', ...!path && { holders: 'Kept on', copies: 'Copies', status: 'Status' }, time: 'Changed' }).map(([key, text]) =>
+	const heads = Object.entries({ name: 'Name', size: 'Size', ...!path && { holders: 'Kept', copies: 'Copies', status: 'Status' }, time: 'Changed' }).map(([key, text]) =>
 		element('th', { scope: 'col', class: key }, sortable.includes(key) ? element('button', { type: 'button', click: () => sort(key) }, text) : text));
 	const body = element('tbody');
 	const partial = element('p', { class: 'warning', hidden: true }, 'Some names of this folder are missing. The overview says what brings them back.');

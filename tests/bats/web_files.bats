@@ -609,7 +609,7 @@ photos() {
 		reach link blog
 		press ArrowDown
 		focused link office
-		press ArrowUp Tab Enter
+		press ArrowUp Tab Tab Tab Enter
 		wait menu blog
 		press End
 		focused menuitem Delete
@@ -807,6 +807,9 @@ photos() {
 		click button Actions for site
 		wait menuitem History
 		gone menuitem Number of copies
+		press Escape
+		wait button only here
+		gone switch Keep
 	EOF
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What the web page does with two machines, in Chromium: conflicts and "Add a machine". Screenshots are in the folder
+# What the web page does with two machines, in Chromium: conflicts, choices and "Add a machine". Screenshots are in the folder
 # $PINFS_SHOTS, if that is set.
 # shellcheck disable=SC2154 # The libraries set these variables.
 # bats file_tags=root
@@ -141,4 +141,66 @@ browse() {
 	rest 1 "web/files/rewind?time=$time" -X POST
 	becomes family letters/{anna,bob}.txt:old
 	wait_for 60 test ! -e "$(files 2)/second"
+}
+
+@test "a switch chooses whether this machine keeps a folder, and asks before only one would" {
+	ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 2
+	wait_for 60 are_connected 1 2
+	share '<b>photos' a:1
+	share documents a:2
+	echo no documents >"$(mnt 2)/status/keep"
+	wait_for 30 grep -q '^1/1 .* documents' "$(mnt 1)/status/copies"
+	browse <<-EOF
+		open files
+		wait button here and on host2
+		click switch Keep documents on this machine
+		wait documents stays here, because no other machine would keep it.
+		shots choice-refused
+		reach switch Keep <b>photos on this machine
+		press Space
+		wait Only host2 would keep <b>photos.
+		shots choice-question
+		run test ! -s $(mnt 1)/status/keep
+		click button Do not keep it here
+		wait button not here; on host2
+		check document.activeElement.ariaChecked === 'false'
+		run grep -x 'no <b>photos' $(mnt 1)/status/keep
+		poll test ! -s $(mnt 1)/status/files
+		gone handing over
+		shots choice-made
+		click button not here; on host2
+		wait button Free up space
+		shots choice-holders
+		click button Free up space
+		wait heading Free up space?
+		shots choice-collect
+		press Escape Escape
+		open overview
+		wait It keeps 1 of 2 folders.
+		wait has no second copy
+		shots choice-overview
+		open files
+		screen 360x640
+		wait button not here; on host2
+		check document.documentElement.scrollWidth <= innerWidth
+		click switch Keep <b>photos on this machine
+		wait button here and on host2
+		click button here and on host2
+		click button Forget the choice
+		poll test ! -s $(mnt 1)/status/keep
+	EOF
+
+	stage "a folder that nobody wants is a problem with a button"
+	echo 'no 50%' | tee "$(mnt 1)/status/keep" >"$(mnt 2)/status/keep"
+	change 1 50% a:3
+	browse <<-EOF
+		open overview
+		wait No machine is meant to keep 50%
+		shots choice-problem
+		click button Keep it on this machine
+		gone No machine is meant to keep
+		run grep -x 'yes 50%' $(mnt 1)/status/keep
+	EOF
 }

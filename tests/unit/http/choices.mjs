@@ -4,7 +4,7 @@ import { load } from './modules.mjs';
 
 Object.assign(globalThis, { location: { origin: 'http://peer', pathname: '/' }, setInterval() {} });
 
-const { holderNames, question, shortage } = await load('choices.js');
+const { holderNames, question, shortage, summary } = await load('choices.js');
 const ALL = -1;
 const server = { name: 'server', up: true };
 const laptop = { name: 'laptop', up: false };
@@ -14,6 +14,8 @@ function folder(copies, others, spare = 0) {
 }
 
 assert.deepEqual(holderNames({ here: true, others: [server, laptop] }), ['this machine', 'laptop (offline)', 'server']);
+assert.equal(summary({ here: false, others: [laptop] }), 'not here; on laptop (offline)');
+assert.equal(summary({ here: true, others: [] }), 'only here');
 
 assert.match(question(folder(ALL, [server])), /^Only server would keep 50%\./);
 assert.match(question(folder(2, [laptop])), /^Only laptop \(offline\) would/);
