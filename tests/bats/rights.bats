@@ -320,6 +320,7 @@ present() {
 	row 'yes yes no yes no no' 'an upload' http "${upload[@]}" '/web/files/content?path=page/shared/new&replace=true' -d 1
 	row 'yes yes no no no no' 'one that the modes forbid' http "${upload[@]}" '/web/files/content?path=page/own/new&replace=true' -d 1
 	row 'yes yes no yes no no' 'the number of copies' http POST restapi '/web/files/copies?path=page&copies=all'
+	row 'yes yes no yes no no' 'a choice' http POST restapi '/web/files/choice?path=page&choice=auto'
 	person owner sync "$F/"
 	row 'yes yes no no no no' 'the preview of a rewind' http POST restapi '/web/files/rewind/check?time=2999-01-01'
 	row 'yes yes no no no no' 'a rewind' http POST restapi '/web/files/rewind?time=2999-01-01'

@@ -161,3 +161,11 @@ kubo_says() {
 	run ! user 3006 grep -F 'may not change pins' "$M/why"
 	run ! grep -F 'pinfs state/' "$M/why"
 }
+
+@test "only the group of -o write= changes status/keep, and all read it" {
+	local reader=(setpriv --reuid 70011 --regid 70011 --clear-groups)
+	user 70010 tee "$M/status/keep" <<<'yes docs'
+	refused "Permission denied" "${reader[@]}" tee "$M/status/keep" <<<'auto docs'
+	[ "$("${reader[@]}" cat "$M/status/keep")" = 'yes docs' ]
+	jq -se 'any(.uid == 70010 and .name == "docs")' "$M/audit"
+}
