@@ -241,6 +241,15 @@ static void remove_a_victim(void)
 	tell_result(files_request(attacker, cluster_request_peer_remove(victim->name)));
 }
 
+static void change_own_choice(void)
+{
+	const char *name = path_of((unsigned)choose(FOLDERS), "");
+	const char *word = choose(2) ? "yes" : "no";
+
+	tell("%s writes \"%s %s\" to status/keep", attacker->name, word, name);
+	tell_result(files_choose_keep(attacker, name, word));
+}
+
 static void change_own_clock(void)
 {
 	const int64_t error = roll_between(DICE_PLAN, HOUR, 30 * DAY);
@@ -295,6 +304,7 @@ static const struct step {
 	{ import_an_old_dump, 6, true },
 	{ reset_own_state, 3, true },
 	{ remove_a_victim, 2, true },
+	{ change_own_choice, 8, true },
 	{ change_own_clock, 5, true },
 };
 

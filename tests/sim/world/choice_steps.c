@@ -119,6 +119,10 @@ void adopt_if_asked(void)
 
 	if (!chosen_any())
 		return;
+	if (is_reported(PROBLEM_FOLDER_UNWANTED))
+		tally(RULE_UNWANTED);
+	else if (!is_dead_machine_awaited())
+		return;
 	chosen_check();
 	each_machine (machine) {
 		if (is_member(machine)) {
@@ -224,7 +228,7 @@ static void await_versions(int (*check)(struct machine *machine,
 				continue;
 			files_list_versions(machine, &versions);
 			each_item (const struct pinned_version, version, &versions)
-				if (check(machine, version, &e) < 0)
+				if (!version->is_expired && check(machine, version, &e) < 0)
 					r = -EAGAIN;
 		}
 	} while (r < 0);

@@ -178,13 +178,22 @@ bool chosen_keeps(const struct machine *machine, const char *name)
 	return choice == CHOICE_AUTO ? !peer_is_on_demand(machine) : choice == CHOICE_YES;
 }
 
-bool chosen_may_have_kept(const struct machine *machine, const char *name)
+static bool has_ever_said(const struct machine *machine, const char *name, enum choice choice)
 {
 	const struct folder *folder = folder_of(name);
-	const unsigned ever =
-	    folder->lines[machine->index].ever | find_inheritance(machine, folder);
 
-	return !peer_is_on_demand(machine) || (ever >> CHOICE_YES & 1);
+	return (folder->lines[machine->index].ever | find_inheritance(machine, folder)) >> choice &
+	       1;
+}
+
+bool chosen_may_have_kept(const struct machine *machine, const char *name)
+{
+	return !peer_is_on_demand(machine) || has_ever_said(machine, name, CHOICE_YES);
+}
+
+bool chosen_has_declined(const struct machine *machine, const char *name)
+{
+	return has_ever_said(machine, name, CHOICE_NO);
 }
 
 unsigned chosen_count_keepers(const char *name)

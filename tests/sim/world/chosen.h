@@ -40,6 +40,9 @@ bool chosen_keeps(const struct machine *machine, const char *name);
 /* Returns whether that can have been true at any time, under any name of the folder. */
 bool chosen_may_have_kept(const struct machine *machine, const char *name);
 
+/* Returns whether the user of @machine has ever said `no` to the folder, under any name. */
+bool chosen_has_declined(const struct machine *machine, const char *name);
+
 /* Returns the number of members for which chosen_keeps is true. */
 unsigned chosen_count_keepers(const char *name);
 

@@ -220,6 +220,12 @@ bool copies_is_left_by_reset(const struct machine *machine, const struct cid *ci
 	return false;
 }
 
+void copies_note_clone(const struct machine *machine, const struct machine *source)
+{
+	each_item (const struct cid, left, &left_by_reset[source->index])
+		item_add(&left_by_reset[machine->index], left);
+}
+
 /* ---- scrubs ---- */
 
 static void on_scrub_asked(struct mbox_msg *message)

@@ -19,6 +19,9 @@ void copies_check(void);
  * since. A reset leaves all pins of Kubo in place. */
 bool copies_is_left_by_reset(const struct machine *machine, const struct cid *cid);
 
+/* The clone @machine gets the Kubo of @source, and so the pins that resets have left there. */
+void copies_note_clone(const struct machine *machine, const struct machine *source);
+
 /* Starts a scrub on a running peer. */
 void copies_start_scrub(struct machine *machine);
 

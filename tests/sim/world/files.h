@@ -57,7 +57,7 @@ struct pinned_version {
 	struct cid cid;
 	uint64_t serial; /* It changes if the pin is removed and added again. */
 	unsigned number; /* the chosen number of copies, or 0 for all machines */
-	bool is_present;
+	bool is_present, is_expired;
 	bool is_held; /* The machine is a holder, or has a copy to hand over. */
 	bool counts;  /* That copy is complete. */
 };
@@ -94,8 +94,7 @@ int files_list_tops(struct machine *machine, struct buf *ret);
 /* Appends a struct top to @ret for each present version in the pinset, also for a hidden one. */
 int files_list_heads(struct machine *machine, struct buf *ret);
 
-/* Replaces the contents of @ret by a struct pinned_version for each named pin that has not expired.
- */
+/* Replaces the contents of @ret by a struct pinned_version for each named pin. */
 int files_list_versions(struct machine *machine, struct buf *ret);
 
 /* Appends the names in files/~versions to @ret, each with a zero. */

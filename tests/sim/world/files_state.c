@@ -13,6 +13,7 @@
 #include "cluster/tracker/pin_state.h"
 #include "content/content.h"
 #include "daemon/daemon_internal.h"
+#include "folders/copies/folder_choices.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/folders.h"
 #include "store/export.h"
@@ -103,13 +104,14 @@ static int list_versions(struct daemon *daemon, void *ret)
 
 		need(pinset_decode(&row, &pin, NULL) == 0 &&
 		     status_get(txn, row.serial, &status) == 0);
-		if (pin.name.n == 0 ||
-		    (pin.expire_at != PIN_TIME_UNSET && pin.expire_at <= clock_now_s()))
+		if (pin.name.n == 0)
 			continue;
 		snprintf(version.name, sizeof(version.name), "%.*s", (int)pin.name.n, pin.name.p);
 		cid_copy(&version.cid, &pin.cid);
 		version.number = pin_is_for_all(&pin) ? 0 : (unsigned)pin.replication_max;
 		version.is_present = !version_pin_is_earlier(&pin);
+		version.is_expired =
+		    pin.expire_at != PIN_TIME_UNSET && pin.expire_at <= clock_now_s();
 		version.is_held = status.status != STATUS_REMOTE || pin_state_is_handover(&status);
 		version.counts =
 		    status.status == STATUS_PINNED || pin_state_of(&status) == PIN_STATE_HANDOVER;
@@ -425,7 +427,10 @@ int files_choose_copies(struct machine *machine, const char *name, const char *c
 
 static int set_choice(struct daemon *daemon, void *line)
 {
-	return run_request(daemon, choices_request(line, 1));
+	struct cluster_request *rq;
+	const int r = folder_choices_request(daemon->folders, line, 1, &rq, &files_last_error);
+
+	return r < 0 ? r : run_request(daemon, rq);
 }
 
 int files_choose_keep(struct machine *machine, const char *name, const char *word)

@@ -13,6 +13,7 @@
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
+#include "tests/sim/world/system/network.h"
 #include "types/version_info.h"
 #include "types/version_vector.h"
 
@@ -21,6 +22,7 @@
 #define CHANGES_A_ROUND 4 /* Each is in another folder, so it makes a version of its own. */
 #define ROUND_TIME (3 * SECOND)
 #define FOLDERS 12
+#define CHOSEN_FOLDERS 3 /* The laptops change their choices for so many folders. */
 #define SUBFOLDERS 3
 #define FILES_A_SUBFOLDER 4
 #define WEEKS_A_YEAR 52
@@ -54,13 +56,14 @@ static bool is_laptop(const struct machine *machine)
 	return machine == carol || machine == dave;
 }
 
-static struct machine *any_running_member(void)
+/* On a train, a user works only on the folders that the laptop has always kept. */
+static struct machine *any_user_of(unsigned folder)
 {
 	struct machine *machine;
 
 	do
 		machine = any_member();
-	while (!peer_of(machine));
+	while (!peer_of(machine) || (folder < CHOSEN_FOLDERS && network_is_cut(machine, alice)));
 	return machine;
 }
 
@@ -77,6 +80,17 @@ static void change_a_file(struct machine *machine, unsigned folder)
 		save(machine, path);
 }
 
+static void change_a_choice(struct machine *laptop)
+{
+	char name[NAME_BYTES];
+
+	snprintf(name, sizeof(name), "folder%u", (unsigned)choose(CHOSEN_FOLDERS));
+	if (chosen_keeps(laptop, name))
+		say(laptop, CHOICE_NO, name);
+	else
+		say(laptop, choose(2) ? CHOICE_YES : CHOICE_AUTO, name);
+}
+
 static void work_for_an_hour(void)
 {
 	const int64_t end = time_passed() + HOUR;
@@ -84,15 +98,18 @@ static void work_for_an_hour(void)
 	for (unsigned round = 0; round < ROUNDS_AN_HOUR; round++) {
 		const unsigned first = (unsigned)choose(FOLDERS);
 
-		for (unsigned i = 0; i < CHANGES_A_ROUND; i++)
-			change_a_file(any_running_member(), (first + i) % FOLDERS);
+		for (unsigned i = 0; i < CHANGES_A_ROUND; i++) {
+			const unsigned folder = (first + i) % FOLDERS;
+
+			change_a_file(any_user_of(folder), folder);
+		}
 		wait_for(ROUND_TIME);
 	}
 	time_skip(end - time_passed());
 }
 
 /* A laptop is off on two days of three. On a third of its other days, it is on a train until
- * noon. */
+ * noon. It begins each day with a choice. */
 static void live_a_day(void)
 {
 	const int64_t end = time_passed() + DAY;
@@ -108,6 +125,7 @@ static void live_a_day(void)
 		if (choose(3) == 0)
 			unplug(machine);
 		start(machine);
+		change_a_choice(machine);
 	}
 	for (unsigned hour = 0; hour < WORKING_HOURS; hour++) {
 		if (hour == WORKING_HOURS / 2)
@@ -182,6 +200,7 @@ static struct cost live_for(unsigned days)
 	remove_conflict_copies();
 	settle();
 	expect_routes();
+	expect_choices_met();
 	need(peer_call(alice, read_cost, &cost) == 0);
 	tell("the cost: %llu pins, %llu earlier versions, a version vector of %llu bytes, %llu "
 	     "blocks, and a store of %llu kB",
@@ -227,6 +246,7 @@ static void move_in(void)
 	for (unsigned folder = 0; folder < FOLDERS; folder++)
 		change_a_file(alice, folder);
 	settle();
+	change_a_choice(carol);
 }
 
 void household_year(void)

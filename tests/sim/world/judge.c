@@ -607,6 +607,8 @@ static enum counter excuse_loss(struct write *write)
 	}
 	if (write->is_displaced && !write->importer &&
 	    (age > HOUR || has_full_disk || !peers_keep_records() ||
+	     (facts[write->author->index].was_reset &&
+	      chosen_has_declined(write->author, place_of(write->path).top)) ||
 	     earlier_is_anywhere(number_of(write))))
 		return LOST_BY_IMPORT;
 	if (is_reported_after_reset(write))

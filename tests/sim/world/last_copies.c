@@ -44,7 +44,7 @@ static void check_version(const struct machine *holder, const struct pinned_vers
 		const struct pinned_version *present =
 		    find_version(&now[machine->index], &version->cid);
 
-		if (old && (!present || present->serial != old->serial))
+		if (old && (!present || present->is_expired || present->serial != old->serial))
 			return;
 		if (present && present->is_held && node_block(node_of(machine), &version->cid) &&
 		    !losses_find_healable(machine, &version->cid, &(struct cid){ .len = 0 }))

@@ -45,14 +45,19 @@ static const char usage[] =
     "  world --cover RUN        does the same, and fails if a rule has never applied\n"
     "  world --sweep RUN        runs each seed once, and prints a line for each failure\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
-    "RUN is `random`, `disks`, `attack`, `raft`, `household`, `year`, or the name of a scenario.\n"
+    "RUN is `random`, `disks`, `choices`, `attack`, `raft`, `household`, `year`,\n"
+    "or the name of a scenario.\n"
     "PINFS_SIM_KEEP=1 keeps the disks of the machines.\n"
     "PINFS_SIM_FIRST is the first seed, and PINFS_SIM_SEEDS the number of seeds.\n";
 
 static const struct scenario seeded_runs[] = {
-	{ "random", random_run },        { "disks", random_run_with_bad_disks },
-	{ "attack", attack_run },        { "raft", raft_run },
-	{ "household", household_days }, { "year", household_year },
+	{ "random", random_run },
+	{ "disks", random_run_with_bad_disks },
+	{ "attack", attack_run },
+	{ "raft", raft_run },
+	{ "household", household_days },
+	{ "year", household_year },
+	{ "choices", random_run_with_choices },
 };
 
 /* Returns the scenario with the number @index, counted from 0, or NULL after the last one. */

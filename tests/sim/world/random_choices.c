@@ -72,3 +72,13 @@ void expect_choices_to_follow(struct machine *machine)
 		if (is_member(other) && is_listed(other, to.s))
 			expect_choice(other, choices[other->index], to.s);
 }
+
+void look_at_choices(struct machine *machine)
+{
+	if (!chosen_any() || is_dead_machine_awaited())
+		return;
+	set_clocks_right();
+	settle();
+	if (losses_look_at_heads() == HEADS_ARE_WHOLE)
+		expect_choices_met();
+}

@@ -17,3 +17,6 @@ void make_room(struct machine *machine);
 
 /* Renames a folder between two agreements. The choices of all members must follow it. */
 void expect_choices_to_follow(struct machine *machine);
+
+/* Ends all faults, and checks rule 16, unless content or a machine is still missing. */
+void look_at_choices(struct machine *machine);

@@ -7,6 +7,7 @@
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/random_choices.h"
 #include "tests/sim/world/random_users.h"
 #include "tests/sim/world/routes.h"
 #include "tests/sim/world/settle.h"
@@ -20,9 +21,9 @@
 #define COLLECTION_MINUTES 5
 #define SYNC_TIME_MAX (5 * MINUTE)
 
-static bool is_holder(const struct machine *machine)
+static bool may_hold(const struct machine *machine)
 {
-	return is_member(machine) && !peer_is_on_demand(machine);
+	return is_member(machine) && (!peer_is_on_demand(machine) || chosen_any());
 }
 
 static bool can_be_changed(const struct top *top)
@@ -51,7 +52,7 @@ static void dismiss_reports(const struct run_events *events)
 static void look_back_after_six_days(void)
 {
 	each_machine (machine)
-		if (is_holder(machine) && losses_look_at_heads() == HEADS_ARE_WHOLE)
+		if (may_hold(machine) && losses_look_at_heads() == HEADS_ARE_WHOLE)
 			keeping_watch(machine);
 	edit(any_member());
 	settle();
@@ -135,8 +136,8 @@ static void expect_own_copies(void)
 
 	each_item (const struct top, top, agreed_folders())
 		each_machine (machine)
-			if (is_holder(machine) && !strchr(top->name, '~') &&
-			    !should_hold(machine, &top->version))
+			if (is_member(machine) && chosen_keeps(machine, top->name) &&
+			    !strchr(top->name, '~') && !should_hold(machine, &top->version))
 				may_change |= set_copies(machine, top->name, "all");
 	/* A salvage can wait for its turn for longer than an agreement takes. */
 	if (losses_look_at_heads() != HEADS_ARE_WHOLE) {
@@ -146,7 +147,7 @@ static void expect_own_copies(void)
 	if (may_change)
 		settle();
 	each_machine (machine)
-		if (is_holder(machine))
+		if (may_hold(machine))
 			expect_own_copy(machine);
 }
 
@@ -176,6 +177,7 @@ void random_end(const struct run_events *events)
 	if (events->dead || losses_look_at_heads() != HEADS_ARE_WHOLE) {
 		expect_small_loss();
 	} else {
+		expect_choices_met();
 		expect_no_problem_if_whole();
 		if (choose(WEEK_ONE_IN) == 0) {
 			look_back_after_six_days();
@@ -188,4 +190,6 @@ void random_end(const struct run_events *events)
 		settle();
 		expect_records();
 	}
+	if (events->dead)
+		look_at_choices(any_member());
 }

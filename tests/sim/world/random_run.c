@@ -8,9 +8,11 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/kubo/commands.h"
+#include "tests/sim/world/last_copies.h"
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/random_choices.h"
 #include "tests/sim/world/random_end.h"
 #include "tests/sim/world/random_users.h"
 #include "tests/sim/world/reports.h"
@@ -33,13 +35,14 @@
 #define RAFT_ONE_IN 6
 #define RPC_ONLY_ONE_IN 4
 #define FEW_ACTORS_ONE_IN 5
+#define CHOICES_ONE_IN 2
 #define BAD_DISKS_ONE_IN 4
 /* With bad disks, the weights of the steps with the flag DISKS are multiplied by this. */
 #define BAD_DISKS_FACTOR 3
 
 static unsigned n_members;        /* including a dead one */
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
-static bool has_dump, has_bad_disks;
+static bool has_dump, has_bad_disks, has_choices;
 static char noted_time[TIME_NAME_MAX]; /* the time to which a user will rewind, or "" */
 static struct run_events events;
 
@@ -502,8 +505,9 @@ enum step_flags {
 	    1 << 0, /* Each run has only some of these, so that rare pairs meet more often. */
 	ANY_STATE = 1 << 1, /* The pinfs of the machine need not run. */
 	CRDT_ONLY = 1 << 2,
-	HARMS = 1 << 3, /* It can harm the disk or the clock of a holder, which ends rule 7. */
-	DISKS = 1 << 4, /* Each run with bad disks has the step. */
+	HARMS = 1 << 3,   /* It can harm the disk or the clock of a holder, which ends rule 7. */
+	DISKS = 1 << 4,   /* Each run with bad disks has the step. */
+	CHOICES = 1 << 5, /* Only runs with choices have the step. */
 };
 
 static const struct step {
@@ -523,6 +527,13 @@ static const struct step {
 	{ change_a_part, 40, OPTIONAL },
 	{ sync_a_folder, 25, OPTIONAL },
 	{ choose_copies, 10, OPTIONAL },
+	{ make_a_choice, 80, CHOICES },
+	{ make_room, 25, CHOICES },
+	{ look_at_choices, 15, ANY_STATE | CHOICES },
+	{ give_up_together, 25, OPTIONAL | CHOICES },
+	{ crash_while_choosing, 20, OPTIONAL | CHOICES | HARMS },
+	{ expect_choices_to_follow, 12, OPTIONAL | CHOICES },
+	{ choose_copies, 40, OPTIONAL | CHOICES },
 	{ remove_a_hole, 15, OPTIONAL },
 	{ go_offline, 50, ANY_STATE },
 	{ roam, 25, OPTIONAL | ANY_STATE },
@@ -564,6 +575,8 @@ static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
 		ret[i] = is_left_out || ((steps[i].flags & CRDT_ONLY) && peers_have_raft())
 			     ? 0
 			     : steps[i].weight;
+		if (!has_choices && (steps[i].flags & CHOICES))
+			ret[i] = 0;
 		if (has_bad_disks && (steps[i].flags & DISKS))
 			ret[i] = BAD_DISKS_FACTOR * steps[i].weight;
 	}
@@ -607,10 +620,10 @@ static void begin(void)
 	}
 	set_up(alice, HOLDER);
 	for (unsigned i = 1; i < n_members; i++)
-		add_member(&machines[i], choose_role(5));
+		add_member(&machines[i], choose_role(has_choices ? 3 : 5));
 	settle();
 	each_machine (machine)
-		if (is_member(machine) && !peer_is_on_demand(machine))
+		if (is_member(machine))
 			keeping_watch(machine);
 	make_a_folder(alice);
 }
@@ -623,6 +636,7 @@ void random_run(void)
 	if (choose(RAFT_ONE_IN) == 0)
 		peers_use_raft();
 	has_bad_disks |= choose(BAD_DISKS_ONE_IN) == 0;
+	has_choices |= choose(CHOICES_ONE_IN) == 0;
 	choose_weights(weights);
 	begin();
 	for (unsigned i = 0; i < STEPS; i++) {
@@ -635,6 +649,8 @@ void random_run(void)
 			step->take(machine);
 		wait_for(choose_duration(30 * MILLISECOND, 8 * SECOND));
 		copies_check();
+		chosen_check();
+		last_copies_check();
 		losses_look_at_heads();
 	}
 	if (choose(LAST_DEATH_ONE_IN) == 0)
@@ -645,5 +661,11 @@ void random_run(void)
 void random_run_with_bad_disks(void)
 {
 	has_bad_disks = true;
+	random_run();
+}
+
+void random_run_with_choices(void)
+{
+	has_choices = true;
 	random_run();
 }

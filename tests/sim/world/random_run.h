@@ -7,3 +7,6 @@ void random_run(void);
 /* Makes a random run in which damaged blocks, power failures and collections are frequent, as they
  * are in a quarter of the others. */
 void random_run_with_bad_disks(void);
+
+/* A random run in which the users always make choices in status/keep. */
+void random_run_with_choices(void);

@@ -772,6 +772,7 @@ void clone_backup(struct machine *machine, struct machine *source)
 {
 	tell("%s sets up a machine from the snapshot of %s", machine->name, source->name);
 	copy_backup(machine, source);
+	copies_note_clone(machine, source);
 	peer_create(machine, peer_is_on_demand(source));
 	members[machine->index] = true;
 }
