@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "store/records.h"
 #include "util/clock.h"
 
 /* ---- states and transitions ---- */
@@ -248,15 +249,34 @@ enum handover_state tracker_handover_state(const struct status_row *row)
 	}
 }
 
-/* Returns whether Kubo has a copy whose status a reset has lost. After a choice, that can be the
- * last copy. Its check record has survived, and ends only with its unpin. */
-static bool is_left_by_reset(const struct tracker *tracker, const struct store_txn *txn,
-			     const struct cid *cid)
+/*
+ * Returns whether a choice has left Kubo a copy that the status of its pin no longer shows. Its
+ * check record ends only with its unpin. There are two causes:
+ * - A reset has lost the status of what can be the last copy.
+ * - The pin has changed after the release, while a record postpones the unpin. That unpin needs
+ *   another release, for which the collection that ends the record would not wait.
+ */
+static bool has_unlisted_copy(const struct tracker *tracker, const struct store_txn *txn,
+			      const struct cid *cid)
 {
 	struct check_record record;
 
-	return atomic_load(&tracker->has_chosen) && status_history_is_lost(txn) &&
-	       checks_get(txn, cid, &record) == 0 && !record.is_gone;
+	return atomic_load(&tracker->has_chosen) && checks_get(txn, cid, &record) == 0 &&
+	       !record.is_gone &&
+	       (status_history_is_lost(txn) || records_of_cid(txn, cid).is_postponed);
+}
+
+/* A scrub finds copies by their status, so it may have missed one that gets its status only now. */
+static int doubt_if_unscrubbed(struct store_txn *txn, const struct cid *cid)
+{
+	struct check_record record;
+	struct scrub_record scrub;
+
+	checks_get_scrub(txn, &scrub);
+	if (checks_get(txn, cid, &record) < 0 || record.checked_ns >= scrub.began_ns)
+		return 0;
+	record.is_doubted = true;
+	return checks_put(txn, cid, &record);
 }
 
 int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
@@ -272,7 +292,7 @@ int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker
 	checks_get(txn, cid, &record);
 	holes_get_copy(txn, cid, &partial);
 	has_copy = status_was_pinned(old) || record.is_provisional || partial.is_surveyed ||
-		   partial.has_root_pin || is_left_by_reset(tracker, txn, cid);
+		   partial.has_root_pin || has_unlisted_copy(tracker, txn, cid);
 	r = has_copy ? 0 : holes_del(txn, cid);
 	if (r < 0)
 		return r;
@@ -289,6 +309,9 @@ int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker
 		has_copy = true;
 	}
 	if (r < 0 && r != -ENOENT)
+		return r;
+	r = has_copy && !status_was_pinned(old) ? doubt_if_unscrubbed(txn, cid) : 0;
+	if (r < 0)
 		return r;
 	row.status = STATUS_REMOTE;
 	row.was_pinned = has_copy;

@@ -1,4 +1,5 @@
 /* Scenarios in which machines choose their folders in status/keep. */
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
@@ -150,6 +151,35 @@ static void a_reset_does_not_free_the_last_copy_of_a_folder_that_is_given_up(voi
 	expect_file("trip/plan.txt", plan);
 }
 
+static void one_collection_frees_a_version_that_was_replaced_after_its_handover(void)
+{
+	share_a_folder(2);
+	expect_accepted(bob, CHOICE_NO);
+	wait_for(MINUTE);
+	save(alice, "trip/hotel.txt");
+	settle_choices();
+}
+
+/* While the pinset is gone, the scrub finds the copy neither by a status nor by a record. */
+static void a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over(void)
+{
+	share_a_folder(2);
+	stop_kubo(alice);
+	expect_accepted(bob, CHOICE_NO);
+	wait_for(STORE_TIME);
+	spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	unplug(bob);
+	reset_state(bob);
+	free_space(bob);
+	wait_for(STORE_TIME);
+	scrub(bob);
+	wait_for(MINUTE);
+	plug_in(bob);
+	wait_for(2 * MINUTE);
+	copies_check();
+	settle_choices();
+}
+
 const struct scenario choice_scenarios[] = {
 	SCENARIO(no_frees_all_versions_here_and_leaves_the_history_of_the_others),
 	SCENARIO(the_last_copy_stays_if_both_holders_say_no_while_they_are_apart),
@@ -157,5 +187,7 @@ const struct scenario choice_scenarios[] = {
 	SCENARIO(a_choice_survives_a_power_failure_a_rewind_an_import_and_a_reset),
 	SCENARIO(the_outdated_choice_of_an_absent_member_releases_no_copy),
 	SCENARIO(a_reset_does_not_free_the_last_copy_of_a_folder_that_is_given_up),
+	SCENARIO(one_collection_frees_a_version_that_was_replaced_after_its_handover),
+	SCENARIO(a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over),
 	{ NULL, NULL, NULL },
 };

@@ -192,19 +192,44 @@ static int check_moved(struct machine *machine, const struct pinned_version *ver
 	return 0;
 }
 
+static bool is_to_be_freed(const struct machine *machine, const struct pinned_version *version)
+{
+	return is_given_up(machine, version) && node_find_pin(node_of(machine), &version->cid);
+}
+
 static int check_freed(struct machine *machine, const struct pinned_version *version, struct err *e)
 {
-	if (!is_given_up(machine, version) || copies_is_left_by_reset(machine, &version->cid) ||
-	    !node_find_pin(node_of(machine), &version->cid))
+	if (!is_to_be_freed(machine, version))
 		return 0;
 	free_space(machine);
 	wait_for(POLL_TIME);
 	if (node_find_pin(node_of(machine), &version->cid))
 		return err_set(e, -EAGAIN, "ipfs/gc of %s does not free %s%s", machine->name,
 			       version->name, copies_block_text(&version->cid).s);
-	if (!node_block(node_of(machine), &version->cid))
-		tally(RULE_FREED);
 	return 0;
+}
+
+/* Without damage, which can stop a collection, one write to ipfs/gc must delete the versions. */
+static void expect_freed_at_once(struct machine *machine)
+{
+	struct buf versions = BUF_INIT(0), given_up = BUF_INIT(0);
+
+	files_list_versions(machine, &versions);
+	each_item (const struct pinned_version, version, &versions)
+		if (!version->is_expired && is_to_be_freed(machine, version))
+			item_add(&given_up, version);
+	if (given_up.len > 0) {
+		free_space(machine);
+		wait_for(2 * POLL_TIME);
+	}
+	each_item (const struct pinned_version, version, &given_up) {
+		if (node_block(node_of(machine), &version->cid))
+			wrong("%s still has %s%s after ipfs/gc", machine->name, version->name,
+			      copies_block_text(&version->cid).s);
+		tally(RULE_FREED);
+	}
+	buf_deinit(&versions);
+	buf_deinit(&given_up);
 }
 
 /* Waits until @check returns 0 for all versions in the pinset of each member. */
@@ -240,6 +265,9 @@ void expect_choices_met(void)
 	if (!chosen_any())
 		return;
 	await_versions(check_moved);
+	each_machine (machine)
+		if (is_member(machine) && !losses_are_possible())
+			expect_freed_at_once(machine);
 	await_versions(check_freed);
 	tell("all choices are met");
 }
