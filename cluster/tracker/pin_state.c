@@ -6,6 +6,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "store/records.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 
 /* ---- states and transitions ---- */
@@ -264,6 +265,20 @@ static bool has_unlisted_copy(const struct tracker *tracker, const struct store_
 	return atomic_load(&tracker->has_chosen) && checks_get(txn, cid, &record) == 0 &&
 	       !record.is_gone &&
 	       (status_history_is_lost(txn) || records_of_cid(txn, cid).is_postponed);
+}
+
+bool pin_state_hides_copy(const struct tracker *tracker, const struct store_txn *txn,
+			  const struct pin_row *row)
+{
+	struct status_row status;
+	struct cid cid;
+
+	return atomic_load(&tracker->has_chosen) &&
+	       version_info_may_be_in(row->value, row->value_len) &&
+	       cid_from_bytes(row->cid, row->cid_len, &cid, NULL) == 0 &&
+	       has_unlisted_copy(tracker, txn, &cid) &&
+	       status_get(txn, row->serial, &status) == 0 &&
+	       pin_state_of(&status) == PIN_STATE_REMOTE;
 }
 
 /* A scrub finds copies by their status, so it may have missed one that gets its status only now. */

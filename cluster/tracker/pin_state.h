@@ -133,6 +133,11 @@ bool pin_state_is_handover(const struct status_row *row);
 int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
 			    const struct cid *cid, enum want want, const struct status_row *old);
 
+/* Returns whether the remote version in @row would become a handover copy if it were queued. That
+ * concerns copies which have lost their status before the first choice of this peer. */
+bool pin_state_hides_copy(const struct tracker *tracker, const struct store_txn *txn,
+			  const struct pin_row *row);
+
 /* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
  * remote pin becomes an unchecked handover copy. Any other pin becomes one when it moves to other
  * peers. */

@@ -157,7 +157,8 @@ static int retry_one(struct store_txn *txn, struct round *round, uint64_t serial
 	return r;
 }
 
-/* Queues a pinned pin that is not wanted here, or a remote one that is. */
+/* Queues a pinned pin that is not wanted here, or a remote one that is, or whose status hides a
+ * copy. */
 static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial)
 {
 	struct pin_row row;
@@ -167,7 +168,9 @@ static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial
 	if (r < 0)
 		return r;
 	want = pin_state_want(round->tracker, &row, &round->pin);
-	if (round->step == STEP_WANTED ? !want_is_here(want) : want != WANT_REMOTE)
+	if (round->step == STEP_WANTED
+		? !want_is_here(want) && !pin_state_hides_copy(round->tracker, txn, &row)
+		: want != WANT_REMOTE)
 		return 0;
 	if (round->only_reads)
 		return NEEDS_WRITE;

@@ -160,6 +160,19 @@ static void one_collection_frees_a_version_that_was_replaced_after_its_handover(
 	settle_choices();
 }
 
+static void no_also_frees_a_version_that_a_lower_number_has_moved_away_before(void)
+{
+	share_a_folder(2);
+	expect_accepted(alice, CHOICE_YES);
+	wait_for(MINUTE);
+	set_copies(alice, "trip", "1");
+	wait_for(MINUTE);
+	save(alice, "trip/hotel.txt");
+	settle();
+	expect_accepted(bob, CHOICE_NO);
+	settle_choices();
+}
+
 /* While the pinset is gone, the scrub finds the copy neither by a status nor by a record. */
 static void a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over(void)
 {
@@ -189,5 +202,6 @@ const struct scenario choice_scenarios[] = {
 	SCENARIO(a_reset_does_not_free_the_last_copy_of_a_folder_that_is_given_up),
 	SCENARIO(one_collection_frees_a_version_that_was_replaced_after_its_handover),
 	SCENARIO(a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over),
+	SCENARIO(no_also_frees_a_version_that_a_lower_number_has_moved_away_before),
 	{ NULL, NULL, NULL },
 };
