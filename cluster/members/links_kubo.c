@@ -166,14 +166,9 @@ static int start_dial(struct link_call *call)
 static void on_probed(void *arg, int status, const struct err *e)
 {
 	struct link_call *call = arg;
-	struct member_link *link = call->link;
 
-	if (link && status == 0) {
-		link->call = NULL;
-		call->link = NULL;
-		links_tunnel_leave(call->cluster, link);
-		links_call_kubo(call->cluster);
-	}
+	if (call->link && status == 0)
+		links_tunnel_leave(call->cluster, call->link);
 	end_call(call);
 }
 
@@ -306,6 +301,7 @@ static void on_peers(void *arg, int status, const struct peerid *peers, size_t n
 		if (is_connected != link->is_connected)
 			pace_note_work(cluster->opt.pace);
 		set_connected(links, link, is_connected);
+		links_tunnel_note_poll(cluster, link, peers, n);
 		if (status < 0)
 			link->failing_ms = link->again_ms = 0;
 	}

@@ -172,18 +172,37 @@ void links_tunnel_leave(struct cluster *cluster, struct member_link *link)
 		plan->doublings = 0;
 	plan->probe_ms = now + ((int64_t)SUSPEND_MS << plan->doublings);
 	tunnel_close(cluster->links->tunnel.tunnels, &link->peer);
-	/* The nodes may have a second connection. Bitswap repeats the requests that were lost with
-	 * the tunnel only if that one ends too. */
-	link->is_stalled = true;
+	link->called_ms = now; /* Bitswap needs the usual pause to notice the next connection. */
+}
+
+/* Bitswap repeats lost requests only after the last connection to a node has ended. So if a tunnel
+ * has overlapped with another connection, of which one is often dead, all are closed. */
+void links_tunnel_note_poll(struct cluster *cluster, struct member_link *link,
+			    const struct peerid *nodes, size_t n)
+{
+	struct tunnels *tunnels = cluster->links->tunnel.tunnels;
+	const bool is_open = tunnels && tunnel_state(tunnels, &link->peer) == TUNNEL_OPEN;
+	size_t connections = 0;
+
+	if (!tunnels || (!is_open && !link->tunnel.has_ended))
+		return;
+	for (size_t i = 0; i < n; i++)
+		connections += peerid_equal(&nodes[i], &link->node);
+	if (connections > (is_open ? 1 : 0)) {
+		tunnel_close(tunnels, &link->peer);
+		link->is_stalled = true;
+	}
+	link->tunnel.has_ended = false;
 }
 
 static void on_tunnel_ended(void *arg, const struct peerid *peer)
 {
 	struct cluster *cluster = arg;
-	const struct member_link *link = links_find(cluster->links, peer);
+	struct member_link *link = links_find(cluster->links, peer);
 
 	if (!link || !link->is_connected)
 		return;
+	link->tunnel.has_ended = true;
 	cluster->links->poll_ms = 0;
 	pace_note_work(cluster->opt.pace);
 }

@@ -19,6 +19,7 @@ struct tunnel_plan {
 	unsigned attempts; /* So many tunnels were tried since one became wanted. */
 	/* Since this time, a tunnel is open although the nodes are not connected; otherwise 0. */
 	int64_t unused_ms;
+	bool has_ended;      /* A tunnel has ended since the last poll. */
 	int64_t opened_ms;   /* when the last tunnel began */
 	int64_t probe_ms;    /* No probe starts before this time. */
 	unsigned doublings;  /* So many probes in a row have led to no lasting direct connection. */
@@ -49,6 +50,11 @@ void links_tunnel_offer(struct cluster *cluster, struct member_link *link, struc
 /* Returns whether the member @link has an open tunnel, and probes are not suspended. */
 bool links_tunnel_wants_probe(const struct cluster *cluster, const struct member_link *link,
 			      int64_t now);
+
+/* Checks the tunnel to the member @link against the result of a poll: @nodes has an entry for each
+ * of Kubo's @n connections. May set link->is_stalled. */
+void links_tunnel_note_poll(struct cluster *cluster, struct member_link *link,
+			    const struct peerid *nodes, size_t n);
 
 /* Gives up the tunnel to the member @link, because a probe has succeeded. */
 void links_tunnel_leave(struct cluster *cluster, struct member_link *link);

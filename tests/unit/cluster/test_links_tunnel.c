@@ -10,13 +10,14 @@
 #include "tests/unit/cluster/rpc_fixture.h"
 
 static struct tunnels {
+	struct tunnel_options opt;
 	enum tunnel_state state;
 	unsigned opened;
 	bool is_offered, is_admitted;
 } fake;
 
 static int64_t now_ms = 1000000;
-static struct peerid node;
+static struct peerid member, node;
 
 int64_t __wrap_clock_mono_ms(void);
 bool __wrap_host_speaks(const struct host *host, const struct peerid *peer, const char *protocol);
@@ -39,7 +40,9 @@ bool __wrap_relay_admits(const struct cluster *cluster, const struct peerid *pee
 
 int tunnels_new(const struct tunnel_options *opt, struct tunnels **ret)
 {
-	return -ENOSYS;
+	fake.opt = *opt;
+	*ret = &fake;
+	return 0;
 }
 
 void tunnels_free(struct tunnels *tunnels)
@@ -110,7 +113,9 @@ static void meet(struct fix *f, uint8_t byte)
 	peerid_from_ed25519(key, &id.peer);
 	id.ipfs.peer = node;
 	fake = (struct tunnels){ .is_offered = true, .is_admitted = true };
-	f->cluster->links->tunnel.tunnels = &fake;
+	member = id.peer;
+	f->cluster->opt.relay = f->config.has_secret = true;
+	assert_int_equal(0, links_tunnel_start(f->cluster, NULL));
 	f->kubo_config.connect_swarms_delay_ms = 30000;
 	kubo_fake_fail(f->kubo, KUBO_FAKE_CONNECT, -EREMOTEIO, "all dials failed");
 	links_note_id(f->cluster, &id);
@@ -166,9 +171,27 @@ TUNNEL_TEST(a_tunnel_stays_until_a_probe_succeeds_and_longer_after_each_relapse)
 	assert_in_range(kubo_fake_calls(f->kubo, KUBO_FAKE_CONNECT), 30, 100);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_CONNECT, 0, NULL);
 	assert_in_range(seconds_until(f, TUNNEL_NONE), 1, 30);
-	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_DISCONNECT));
 	for (unsigned seconds = 10; seconds < 500; seconds *= 2) {
 		fake.state = TUNNEL_OPEN;
-		assert_int_equal(seconds, seconds_until(f, TUNNEL_NONE));
+		assert_in_range(seconds_until(f, TUNNEL_NONE), seconds, seconds + 30);
 	}
+}
+
+TUNNEL_TEST(all_connections_are_renewed_once_if_one_overlaps_with_a_tunnel)
+{
+	static struct peerid twice[2];
+
+	meet(f, 0xff);
+	twice[0] = twice[1] = node;
+	fake.state = TUNNEL_OPEN;
+	kubo_fake_peers(f->kubo, twice, 2);
+	pass(f, 5);
+	assert_int_equal(TUNNEL_NONE, fake.state);
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_DISCONNECT));
+
+	/* The overlap lies between two polls. */
+	kubo_fake_peers(f->kubo, twice, 1);
+	fake.opt.ended(fake.opt.arg, &member);
+	pass(f, 5);
+	assert_int_equal(2, kubo_fake_calls(f->kubo, KUBO_FAKE_DISCONNECT));
 }
