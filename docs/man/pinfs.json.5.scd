@@ -318,12 +318,12 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	read, and keeps what was written on it until other peers have that.
 
 *relay* = false (*pinfs --init* and a first start write true)
-	With true, members that cannot reach each other connect through a member that
-	both reach, and their Kubo nodes connect through a tunnel between the peers.
-	Both ends and the relay need this setting. A firewall between members then
-	does not separate them. Only trusted members can use a relay or a tunnel, and
-	they reach only members and their Kubo nodes. The setting has no effect if
-	the secret is empty and all peers are trusted.
+	With true, members that cannot reach each other connect through a member
+	that both reach, and their Kubo nodes connect through a tunnel between the
+	peers. Both ends and the relay need this setting. A firewall between members
+	then does not separate them. Only trusted members can use a relay or a
+	tunnel, and they reach only members and their Kubo nodes. The setting has no
+	effect if the secret is empty and all peers are trusted.
 
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days, or for an hour; see

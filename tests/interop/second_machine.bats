@@ -32,6 +32,8 @@ teardown() {
 	for n in 1 2 3 4; do
 		[ ! -e "$(mnt "$n").pid" ] || stop "$n"
 	done
+	ports_open 1 2>/dev/null || true
+	host_plug "$(router_of 3)"
 }
 
 home() {
@@ -165,6 +167,49 @@ three_machines() {
 	at 1 "${PINFS@Q} --init --consensus raft"
 	three_machines
 	at 3 "jq -e .consensus.raft .ipfs-cluster/service.json"
+}
+
+# is_green N: waits until the web page of machine N says that all is well, and checks that it has no problem.
+is_green() {
+	printf '%s\n' "open overview" "wait Your files are safe, and every machine is up to date." |
+		PINFS_SLOW=$((3 * PINFS_SLOW)) on "$1" timeout $((120 * PINFS_SLOW)) \
+			python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium$1"
+	at "$1" '! grep . pinfs/health/problems'
+}
+
+@test "a server with one open port connects two laptops, of which one keeps only its documents" {
+	local n
+	command -v chromium >/dev/null || skip "chromium is not installed"
+	port_close 1 4001
+	start 1
+	store 1 photos holiday
+	store 1 documents letter
+	# shellcheck disable=SC2046 # These are two words.
+	start 3 $(invitation 1) --on-demand
+	says 3 "pins (port 9096) yes, content (port 9096) yes."
+	# shellcheck disable=SC2046 # These are two words.
+	start 4 $(invitation 1)
+	at 3 'echo yes documents >pinfs/status/keep'
+	wait_for 60 at 3 'grep "^dave-home  *up,via:alice-pc " pinfs/peers/list'
+	wait_for 60 has_copies 4 3/3 documents
+	wait_for 60 has_copies 3 2/2 photos
+	for n in 1 3 4; do
+		is_green "$n"
+	done
+
+	stage "the small laptop works on its documents without a network, also after a restart"
+	wait_for 30 at 3 '! grep . pinfs/status/files'
+	host_unplug "$(router_of 3)"
+	stop 3
+	start 3
+	shows 3 documents letter
+	store 3 documents second-letter
+	at 3 'grep -r second-letter .ipfs/blocks && ! grep -r holiday .ipfs/blocks'
+
+	stage "its changes arrive when it is back, and it reads the other folder over the network"
+	host_plug "$(router_of 3)"
+	wait_for 120 shows 4 documents second-letter
+	wait_for 60 shows 3 photos holiday
 }
 
 # router_gets IP: the router of dave-home has only this address, and its name leads there.
