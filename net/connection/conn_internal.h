@@ -51,8 +51,7 @@ struct conn {
 
 	/* ---- conn_turn.c ---- */
 
-	/* A relayed connection uses @carrier in place of @tcp. @carrier is NULL once it has ended.
-	 */
+	/* A relayed connection uses @carrier in place of @tcp. It is NULL after its end. */
 	bool is_relayed;
 	struct stream *carrier;
 	uv_tcp_t tcp;
@@ -196,6 +195,7 @@ struct stream {
 	 * refused because of STREAM_QUEUE_TOTAL_MAX. Bulk streams have a list of their own. */
 	struct list loaded;
 	bool is_bulk, is_paced; /* True after stream_make_bulk, and after stream_pace. */
+	bool is_carrier;        /* True if a relayed connection of this host runs inside. */
 	struct flight flight;   /* The limit of a paced stream. */
 };
 
@@ -237,6 +237,10 @@ void stream_fail(struct stream *stream, uint32_t code, int why);
 /* Passes as much queued data to yamux as flow control allows. After stream_close, it frees the
  * stream once both directions are closed. */
 void stream_pump(struct stream *stream);
+
+/* Counts bytes for the protocol of @stream (traffic.h). A carrier is left out, because the streams
+ * inside it count the same bytes. */
+void stream_count_traffic(const struct stream *stream, size_t in, size_t out);
 
 /* Call it when @n bytes have left the queue of @stream. It subtracts them from the total of all
  * send queues, and schedules the `drained` callback of blocked streams that have room again. */

@@ -291,6 +291,7 @@ void conn_read_carrier(struct conn *conn, const uint8_t *early, size_t n_early)
 					       .drained = on_carrier_drained,
 					       .ended = on_carrier_ended };
 
+	conn->carrier->is_carrier = true;
 	stream_make_bulk(conn->carrier, &ops, conn);
 	if (n_early > 0)
 		on_carrier_data(conn, conn->carrier, early, n_early);

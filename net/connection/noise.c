@@ -16,8 +16,8 @@ struct noise {
 	struct peerid expected;
 	struct noise_handshake handshake;
 	struct noise_secrets *secrets; /* NULL after a failure */
-	uint8_t
-	    prefix[LENGTH]; /* The length of the next message, of which @n_prefix bytes are here. */
+	/* The length of the next message, of which @n_prefix bytes are here. */
+	uint8_t prefix[LENGTH];
 	size_t n_prefix;
 	struct buf in; /* The start of a message that arrives in pieces. */
 };

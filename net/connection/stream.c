@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "net/connection/conn_internal.h"
-#include "net/connection/traffic.h"
 
 /* ---- life cycle ---- */
 
@@ -217,7 +216,7 @@ static void connection_stream_on_data(void *arg, struct yamux_stream *muxed, con
 	struct stream *stream = yamux_stream_arg(muxed);
 	size_t used = 0;
 
-	traffic_count(stream->protocol ? stream->protocol : "", n, 0);
+	stream_count_traffic(stream, n, 0);
 	stream_enter(stream);
 	if (stream->dialogue)
 		used = dialogue_feed(stream, data, n);

@@ -73,8 +73,13 @@ void stream_count_dequeued(const struct stream *stream, size_t n)
 		schedule_drained(blocked);
 }
 
-/* Passes as many of the @n bytes to yamux as it and the stream's pace allow. Returns their number.
- */
+void stream_count_traffic(const struct stream *stream, size_t in, size_t out)
+{
+	if (!stream->is_carrier)
+		traffic_count(stream->protocol ? stream->protocol : "", in, out);
+}
+
+/* Passes as many of the @n bytes to yamux as it and the pace allow. Returns their number. */
 static size_t send_bytes(struct stream *stream, const uint8_t *data, size_t n)
 {
 	const uint64_t now = uv_now(stream->conn->ctx->loop);
@@ -140,7 +145,7 @@ void stream_pump(struct stream *stream)
 		n = send_some(stream, &stream->queue);
 	stream->spoke = stream->spoke || n > 0;
 	if (n > 0 && stream->protocol)
-		traffic_count(stream->protocol, 0, n);
+		stream_count_traffic(stream, 0, n);
 	if (n > 0)
 		after_send(stream, n);
 	if (stream->shut && !stream->sent_fin &&
@@ -227,7 +232,7 @@ static int write_bulk(struct stream *stream, const uint8_t *data, size_t n)
 	conn_wake(stream->conn);
 	if (!stream->dialogue && fifo_len(&stream->tokens) + fifo_len(&stream->queue) == 0) {
 		sent = send_bytes(stream, data, n);
-		traffic_count(stream->protocol, 0, sent);
+		stream_count_traffic(stream, 0, sent);
 	}
 	if (sent == n)
 		return 0;

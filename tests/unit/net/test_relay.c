@@ -2,6 +2,7 @@
 #include "tests/lib/unit.h"
 
 #include "net/connection/conn_internal.h"
+#include "net/connection/traffic.h"
 #include "net/relay/relay.h"
 #include "net/relay/relay_message.h"
 #include "tests/lib/refusing_malloc.h"
@@ -147,6 +148,28 @@ RELAY_TEST(two_peers_connect_through_a_third_and_stay_connected)
 	until(f, near.got == MUCH && far.got == MUCH);
 	pass_time(f, 3 * YAMUX_KEEPALIVE_MS);
 	assert_echo(f->b, f->a);
+}
+
+static uint64_t total_traffic(void)
+{
+	struct traffic traffic[TRAFFIC_PROTOCOLS_MAX];
+	uint64_t total = 0;
+
+	for (size_t i = traffic_read(traffic); i-- > 0;)
+		total += traffic[i].in + traffic[i].out;
+	return total;
+}
+
+/* All three hosts share the counters. The relay receives and sends each byte. */
+RELAY_TEST(the_ends_of_a_circuit_count_each_byte_once)
+{
+	const uint64_t before = total_traffic();
+
+	assert_int_equal(0, connect_ends(f));
+	transfer_open(f->a, &near, f->b, &far);
+	transfer_send(&near, MUCH);
+	until(f, far.got == MUCH);
+	assert_in_range(total_traffic() - before, 4 * MUCH, 4 * MUCH + MUCH / 50);
 }
 
 static void on_session(void *arg, uint64_t session)
