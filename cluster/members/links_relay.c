@@ -16,9 +16,7 @@ static bool admits(void *arg, const struct peerid *peer, const struct peerid *vi
 {
 	const struct cluster *cluster = arg;
 
-	if (!cluster->members)
-		return false;
-	return via ? relay_admits_through(cluster, peer, via) : relay_admits(cluster, peer);
+	return cluster->members && relay_admits_circuit(cluster, peer, via);
 }
 
 int links_relay_start(struct cluster *cluster)
@@ -39,7 +37,7 @@ static void list_relays(const struct cluster *cluster, const struct member_link 
 {
 	list_each_entry (const struct member_link, link, &cluster->links->all, item)
 		if (link->offers_hop && !link_report_denies(&link->report, &target->peer) &&
-		    relay_admits_through(cluster, &target->peer, &link->peer))
+		    relay_admits_circuit(cluster, &target->peer, &link->peer))
 			buf_append(out, &link->peer, sizeof(link->peer));
 	if (out->len > 0)
 		qsort(out->data, out->len / sizeof(struct peerid), sizeof(struct peerid), by_peer);

@@ -16,17 +16,17 @@ bool relay_is_enabled(const struct cluster *cluster)
 
 bool relay_admits(const struct cluster *cluster, const struct peerid *peer)
 {
-	struct consensus *consensus = cluster->consensus;
-
-	if (!relay_is_enabled(cluster))
-		return false;
-	return cluster_is_participant(cluster, peer) ||
-	       (consensus->ops->joins_with && consensus->ops->joins_with(consensus, peer));
+	return relay_is_enabled(cluster) && cluster_is_participant(cluster, peer);
 }
 
-bool relay_admits_through(const struct cluster *cluster, const struct peerid *peer,
-			  const struct peerid *relay)
+bool relay_admits_circuit(const struct cluster *cluster, const struct peerid *peer,
+			  const struct peerid *via)
 {
-	return relay_admits(cluster, relay) &&
-	       (cluster_has_peerset(cluster) || relay_admits(cluster, peer));
+	struct consensus *consensus = cluster->consensus;
+	const struct peerid *neighbour = via ? via : peer;
+
+	if (!consensus->ops->joins_with)
+		return relay_admits(cluster, neighbour) && relay_admits(cluster, peer);
+	return relay_admits(cluster, neighbour) ||
+	       (relay_is_enabled(cluster) && consensus->ops->joins_with(consensus, neighbour));
 }

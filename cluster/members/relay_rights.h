@@ -22,14 +22,17 @@ bool relay_is_safe(const struct cluster *cluster);
 bool relay_is_enabled(const struct cluster *cluster);
 
 /* Returns whether @peer may use the relay and the tunnel of this peer, and the other way round. If
- * relay_is_enabled, these peers may:
- * - in crdt mode, the trusted peers;
- * - in raft mode, the peerset, and the other side of a request to join (consensus_ops.joins_with).
- * A decommissioned member is among them, because it has copies to hand over. */
+ * relay_is_enabled, the trusted peers of crdt mode and the peerset of raft mode may. A
+ * decommissioned member is among them, because it has copies to hand over. */
 bool relay_admits(const struct cluster *cluster, const struct peerid *peer);
 
-/* Returns whether this peer accepts a circuit to @peer through @relay. In raft mode, it relies on
- * the relay's check of @peer: the leader does not know a peer that wants to join, and a member that
- * was offline may not know the leader. */
-bool relay_admits_through(const struct cluster *cluster, const struct peerid *peer,
-			  const struct peerid *relay);
+/*
+ * Returns whether @peer may take part in a circuit. @via is the relay between this peer and @peer,
+ * or NULL. Both must pass relay_admits. Raft mode has two exceptions, because the peerset itself
+ * travels over circuits:
+ * - The other side of a join counts too (consensus_ops.joins_with).
+ * - An end relies on the relay's check of the other end. The leader does not know a peer that wants
+ *   to join, and a member that was offline may not know the leader.
+ */
+bool relay_admits_circuit(const struct cluster *cluster, const struct peerid *peer,
+			  const struct peerid *via);

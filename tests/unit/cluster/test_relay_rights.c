@@ -17,8 +17,8 @@ TEST_WITH(only_trusted_peers_are_admitted_and_only_with_the_setting, fix_setup, 
 	f->cluster->opt.relay = true;
 	assert_true(relay_admits(f->cluster, &f->friend));
 	assert_false(relay_admits(f->cluster, &f->stranger));
-	assert_false(relay_admits_through(f->cluster, &f->stranger, &f->friend));
-	assert_false(relay_admits_through(f->cluster, &f->friend, &f->stranger));
+	assert_false(relay_admits_circuit(f->cluster, &f->stranger, &f->friend));
+	assert_false(relay_admits_circuit(f->cluster, &f->friend, &f->stranger));
 	marks_set(f->cluster, MARK_DECOMMISSIONED, &f->friend, true);
 	assert_true(relay_admits(f->cluster, &f->friend));
 }
@@ -31,6 +31,25 @@ TEST_WITH(a_cluster_that_anybody_can_join_relays_nothing, fix_setup, fix_teardow
 	assert_false(relay_admits(f->cluster, &f->friend));
 	f->config.has_secret = true;
 	assert_true(relay_admits(f->cluster, &f->friend));
+}
+
+static bool joins_with_all(struct consensus *consensus, const struct peerid *peer)
+{
+	return true;
+}
+
+TEST_WITH(a_peer_that_only_asks_to_join_gets_circuits_but_no_tunnel, fix_setup, fix_teardown)
+{
+	static struct consensus_ops ops;
+	struct fix *f = *state;
+
+	ops = *f->cluster->consensus->ops;
+	ops.joins_with = joins_with_all;
+	f->cluster->consensus->ops = &ops;
+	assert_false(relay_admits_circuit(f->cluster, &f->stranger, NULL));
+	f->cluster->opt.relay = true;
+	assert_true(relay_admits_circuit(f->cluster, &f->stranger, NULL));
+	assert_false(relay_admits(f->cluster, &f->stranger));
 }
 
 static struct peerid id_of(size_t number)
