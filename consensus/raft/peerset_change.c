@@ -192,14 +192,28 @@ static struct change *find_change(struct raft_node *node, const struct peerid *p
 	return NULL;
 }
 
+/* Names the next peer on the way to the leader. A relay serves a new peer only after that has asked
+ * it to join. */
+static void redirect(struct raft_node *node, const struct peerid *asker, uint64_t request)
+{
+	char text[PEERID_TEXT_MAX] = "";
+	struct peerid leader;
+
+	if (raft_node_leader(node, &leader)) {
+		const struct peerid hop = transport_first_hop(node->transport, &leader);
+
+		peerid_format(peerid_equal(&hop, asker) ? &leader : &hop, text);
+	}
+	peerset_send_answer(node, asker, request, -EAGAIN, text);
+}
+
 void peerset_request_change(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id)
 {
-	const char *leader = node->core ? core_leader(node->core) : NULL;
 	struct change *change;
 
 	if (!node->core || !core_leads(node->core)) {
-		peerset_send_answer(node, asker, request, -EAGAIN, leader ? leader : "");
+		redirect(node, asker, request);
 		return;
 	}
 	if (!removal && find_change(node, peer, true)) {

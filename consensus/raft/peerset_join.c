@@ -141,6 +141,7 @@ static void send_join_request(struct raft_node *node)
 	whom = next_contact(node);
 	if (!whom)
 		return;
+	peerset_note_partner(node, whom);
 	peerset->join_request = ++peerset->last_request;
 	transport_send(node->transport, whom, FRAME_JOIN, frame, sizeof(frame), NULL, 0, NULL);
 }
@@ -186,6 +187,12 @@ static void update_own_membership(struct raft_node *node)
 	}
 }
 
+/* This peer waits for that one anyway (former_cluster.c), and needed only its address. */
+static bool knows_already(const struct raft_node *node, const struct peerid *peer)
+{
+	return node->former.waiting && peerset_is_join_target(node, peer);
+}
+
 bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)
 {
 	const struct raft_node *node = raft_node_of(consensus);
@@ -195,7 +202,7 @@ bool peerset_joins_with(struct consensus *consensus, const struct peerid *peer)
 		if (peerid_equal(&peerset->partners[i].peer, peer) &&
 		    clock_mono_ms() < peerset->partners[i].until_ms)
 			return true;
-	return !node->peer.voted && peerset_is_contact(node, peer);
+	return knows_already(node, peer);
 }
 
 /* ---- removing ---- */
@@ -276,12 +283,6 @@ void peerset_handle_answer(struct raft_node *node, uint64_t request, int status,
 		}
 		return;
 	}
-}
-
-/* This peer waits for that one anyway (former_cluster.c), and needed only its address. */
-static bool knows_already(const struct raft_node *node, const struct peerid *peer)
-{
-	return node->former.waiting && peerset_is_join_target(node, peer);
 }
 
 void peerset_join_update(struct raft_node *node)
@@ -507,7 +508,6 @@ void peerset_join(struct consensus *consensus, struct consensus_peer *request)
 {
 	struct raft_node *node = raft_node_of(consensus);
 
-	peerset_note_partner(node, &request->peer);
 	request->joining = true;
 	request->again = node->phase == PHASE_MEMBER && node->peer.voted;
 	request->number = 0;

@@ -567,6 +567,13 @@ bool transport_is_up(const struct transport *transport, const struct peerid *pee
 	return remote && remote->up;
 }
 
+struct peerid transport_first_hop(const struct transport *transport, const struct peerid *peer)
+{
+	struct peerid relay;
+
+	return host_relay_of(transport->host, peer, &relay) ? relay : *peer;
+}
+
 void transport_reset_peer(struct transport *transport, const struct peerid *peer)
 {
 	struct remote_peer *remote = find(transport, peer);

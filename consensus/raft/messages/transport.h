@@ -112,6 +112,9 @@ bool transport_has_backlog(const struct transport *transport, const struct peeri
 /* Returns whether @peer is connected and supports TRANSPORT_PROTOCOL. */
 bool transport_is_up(const struct transport *transport, const struct peerid *peer);
 
+/* Returns the relay of the connection to @peer, or @peer itself if there is none. */
+struct peerid transport_first_hop(const struct transport *transport, const struct peerid *peer);
+
 /* Resets all streams to and from @peer, and drops the frames that are queued for it. */
 void transport_reset_peer(struct transport *transport, const struct peerid *peer);
 

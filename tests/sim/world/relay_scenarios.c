@@ -162,7 +162,7 @@ static void a_server_without_the_setting_is_no_relay(void)
 	expect_laptops_to_stay_apart();
 }
 
-static void a_raft_leader_need_not_be_reachable_even_for_a_join(void)
+static void lead_from_a_laptop(void)
 {
 	peers_use_raft();
 	peers_use_relays();
@@ -184,6 +184,11 @@ static void a_raft_leader_need_not_be_reachable_even_for_a_join(void)
 	add_member(carol, HOLDER);
 	expect_routes_within(FAILOVER_TIME);
 	settle();
+}
+
+static void a_raft_leader_need_not_be_reachable_even_for_a_join(void)
+{
+	lead_from_a_laptop();
 	expect_within(STORE_TIME, bob, "trip/film.mp4", save_large(carol, "trip/film.mp4"));
 	expect_green();
 	if (!raft_is_leader(bob))
@@ -224,6 +229,70 @@ static void a_relay_serves_the_raft_members_that_have_joined_in_its_absence(void
 	expect_transfer(CONNECT_TIME, "trip/film.mp4");
 }
 
+static void a_peer_joins_through_a_member_that_needs_a_relay_to_the_raft_leader(void)
+{
+	struct machine *const erin = &machines[4];
+
+	lead_from_a_laptop();
+	move_machine(erin, network_router_of(carol));
+	peer_create(erin, false);
+	set_member(erin, true);
+	judge_note_join(erin);
+	network_set_power(erin, true);
+	node_start(node_of(erin));
+	peer_start(erin, carol);
+	expect_routes_within(FAILOVER_TIME);
+	expect_green();
+}
+
+static void raft_commits_while_a_direct_connection_replaces_the_circuit_to_the_leader(void)
+{
+	lead_from_a_laptop();
+	network_set_delay(100 * MILLISECOND);
+	cut_link(bob, carol);
+	move_machine(carol, NO_ROUTER);
+	expect_routes();
+	settle();
+	plug_in(carol);
+	for (int64_t end = time_running() + STORE_TIME; time_running() < end;) {
+		if (routes_find_relay(carol, bob))
+			end = time_running() + 10 * SECOND;
+		expect_within(STORE_TIME, bob, "trip/notes.txt", save(carol, "trip/notes.txt"));
+		if (!raft_is_leader(bob))
+			wrong("the switch has caused an election");
+	}
+}
+
+static void no_problem_shows_while_circuits_and_tunnels_are_set_up(void)
+{
+	static struct buf problems;
+
+	peers_use_relays();
+	set_kubo_port(alice, false);
+	set_up_laptops(HOLDER);
+	for (int i = 0; i < 60; i++) {
+		wait_for(SECOND);
+		for (struct machine *machine = alice; machine <= carol; machine++) {
+			files_check_health(machine, &problems);
+			if (problems.data[0])
+				wrong("%s says: %s", machine->name, (char *)problems.data);
+		}
+	}
+}
+
+static void peers_with_high_water_connections_start_no_circuits(void)
+{
+	peers_use_relays();
+	move_machine(bob, 1);
+	move_machine(carol, 2);
+	set_up(alice, HOLDER);
+	peers_configure(json_pack("{s{s{sisi}}}", "cluster", "connection_manager", "high_water", 1,
+				  "low_water", 1));
+	add_member(bob, HOLDER);
+	add_member(carol, HOLDER);
+	expect_laptops_to_stay_apart();
+}
+
 const struct scenario relay_scenarios[] = {
 	SCENARIO(two_laptops_that_cannot_meet_hold_the_two_copies_of_a_folder),
 	SCENARIO(one_open_port_on_one_machine_suffices),
@@ -237,5 +306,9 @@ const struct scenario relay_scenarios[] = {
 	SCENARIO(a_raft_leader_need_not_be_reachable_even_for_a_join),
 	SCENARIO(the_only_relay_of_a_raft_cluster_may_lose_its_log),
 	SCENARIO(a_relay_serves_the_raft_members_that_have_joined_in_its_absence),
+	SCENARIO(a_peer_joins_through_a_member_that_needs_a_relay_to_the_raft_leader),
+	SCENARIO(raft_commits_while_a_direct_connection_replaces_the_circuit_to_the_leader),
+	SCENARIO(no_problem_shows_while_circuits_and_tunnels_are_set_up),
+	SCENARIO(peers_with_high_water_connections_start_no_circuits),
 	{ NULL, NULL, NULL },
 };
