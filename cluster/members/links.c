@@ -149,7 +149,7 @@ static int64_t grace_ms(const struct links *links, const struct member_link *lin
 	const bool awaits_tunnel = kind == LINK_KUBO && links->relay && link->report.has_relay &&
 				   !link->outages[LINK_CLUSTER].is_open;
 
-	return !link->gives_reports || awaits_circuit || awaits_tunnel ? SLOW_GRACE_MS : GRACE_MS;
+	return !link->report.is_given || awaits_circuit || awaits_tunnel ? SLOW_GRACE_MS : GRACE_MS;
 }
 
 /* The member says whether its Kubo answers. */
@@ -182,7 +182,7 @@ void links_note_id(struct cluster *cluster, const struct rpc_id *id)
 			link_add_address(&found, &id->ipfs.addresses[i], &link->node);
 		set_addresses(link, &link->of_id, &found);
 	}
-	if (!link->gives_reports) /* An ID can be older than the last ping. */
+	if (!link->report.is_given) /* An ID can be older than the last ping. */
 		set_up(cluster->links, link, is_up);
 	links_call_kubo(cluster);
 }
@@ -219,8 +219,7 @@ void links_note_ping(struct cluster *cluster, const struct metric *ping)
 	link_report_read(doc, &link->report);
 	read_node(cluster, link, doc);
 	json_decref(doc);
-	link->gives_reports = link->report.is_given;
-	if (link->gives_reports)
+	if (link->report.is_given)
 		set_up(cluster->links, link, link->report.is_kubo_up);
 	outage_note_sign(&link->outages[LINK_CLUSTER], link->heard_ms,
 			 grace_ms(cluster->links, link, LINK_CLUSTER));

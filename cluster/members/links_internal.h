@@ -29,11 +29,10 @@ struct member_link {
 	struct peerid peer;
 	int64_t heard_ms; /* when the member's last ping or ID document arrived */
 	bool is_trusted;
-	/* True if the member's pings contain a link report. The member then runs this module too,
-	 * and restores lost connections at once. So this peer blames a missing connection on a
-	 * closed port sooner than for other members. */
-	bool gives_reports;
-	struct link_report report; /* from the member's last ping */
+	/* The report in the member's last ping. A member that gives one runs this module too, and
+	 * restores lost connections at once. So this peer blames a missing connection on a closed
+	 * port sooner than for other members. */
+	struct link_report report;
 	/* The member is connected directly, and relays. It is valid only in links_relay_tick. */
 	bool offers_hop;
 	struct relay_search search;

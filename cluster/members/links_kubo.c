@@ -145,7 +145,7 @@ static void on_early_checked(void *arg, int status, const struct err *e)
 /* A member without reports does not dial again, and may be the only side that can. */
 static bool needs_early_check(const struct member_link *link)
 {
-	return link->is_connected && link->is_early && link->gives_reports;
+	return link->is_connected && link->is_early && link->report.is_given;
 }
 
 static int start_dial(struct link_call *call)

@@ -20,7 +20,7 @@
  * member could name the Kubo of another member as its own. */
 static bool may_reconnect(const struct cluster *cluster, const struct member_link *link)
 {
-	return link->is_connected && link->gives_reports && link->is_trusted &&
+	return link->is_connected && link->report.is_given && link->is_trusted &&
 	       links_is_dialled(cluster, link);
 }
 
