@@ -189,6 +189,10 @@ static int check_moved(struct machine *machine, const struct pinned_version *ver
 	if (is_given_up(machine, version) && version->is_held)
 		return err_set(e, -EAGAIN, "%s still holds %s%s", machine->name, version->name,
 			       copies_block_text(&version->cid).s);
+	if (version->is_present && !losses_had_hole() &&
+	    files_is_choice_open(machine, version->name, chosen_for(machine, version->name)))
+		return err_set(e, -EAGAIN, "status/files of %s still lists its choice for %s",
+			       machine->name, version->name);
 	return 0;
 }
 

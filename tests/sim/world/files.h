@@ -184,5 +184,8 @@ int files_choose_keep(struct machine *machine, const char *name, const char *wor
 /* Replaces the contents of @ret by the lines of status/keep, as struct named_choice. */
 int files_list_choices(struct machine *machine, struct buf *ret);
 
+/* Returns whether status/files lists the @choice for @name, because it is not fulfilled. */
+bool files_is_choice_open(struct machine *machine, const char *name, enum choice choice);
+
 /* Writes @kind to health/dismiss. Returns 0, or -ENOENT if there is no such problem. */
 int files_dismiss(struct machine *machine, const char *kind);

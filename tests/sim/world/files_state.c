@@ -452,6 +452,26 @@ int files_list_choices(struct machine *machine, struct buf *ret)
 	return files_call(machine, list_choices, ret);
 }
 
+static int is_choice_open(struct daemon *daemon, void *line)
+{
+	struct store_txn *txn;
+	struct cid awaited;
+	int r;
+
+	need(store_read(daemon->store, &txn) == 0);
+	r = folder_choices_waits(daemon->folders, txn, line, &awaited);
+	store_read_end(txn);
+	return r;
+}
+
+bool files_is_choice_open(struct machine *machine, const char *name, enum choice choice)
+{
+	struct named_choice line = { .choice = choice };
+
+	snprintf(line.name, sizeof(line.name), "%s", name);
+	return files_call(machine, is_choice_open, &line) != 0;
+}
+
 static int dismiss(struct daemon *daemon, void *kind)
 {
 	struct problems problems = { .n = 0 };
