@@ -28,7 +28,7 @@
 
 #define USUAL_SEEDS 4
 #define REPEAT_ONE_IN 4 /* One of so many seeds runs again, with the real ciphers. */
-/* The rarest rules apply in one seed of ten, so --cover tries up to so many times its seeds. */
+/* The rarest rules apply in one seed of 20, so --cover tries up to so many times its seeds. */
 #define COVER_FACTOR 4
 #define CPU_SECONDS_MAX                                                                            \
 	300 /* Only an endless loop makes a run take longer, except for the year.                  \
