@@ -3,10 +3,15 @@
  * Source: ipfs-cluster 1.1.6 pintracker/stateless.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/choices.h"
+#include "cluster/members/confirm.h"
 #include "cluster/members/hole_match.h"
+#include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
 #include "cluster/members/own_supply.h"
 #include "cluster/pins/bulletins.h"
@@ -19,16 +24,46 @@
 
 #define UNCONFIRMED "the last known state: Kubo is unavailable, or was not compared with it yet"
 #define UNCHECKED "the copy has not been checked yet"
+#define DECLINED "this peer has \"no\" for this name in its status/keep"
 /* A check also suffices if it began this much too early. The delay of calls varies, and a repeated
  * question must not find that the check which the first one has started is too old. */
 #define JITTER_MS 500
 
 /* ---- Status ---- */
 
+static void note_release(void *arg, const struct member *member)
+{
+	*(bool *)arg = fnmatch(OWN_AGENT "0.[12].*", member->agent, 0) == 0;
+}
+
+/* Returns whether @peer is out of service, and runs a release that knows no choices. */
+static bool leaves_without_choices(const struct cluster *cluster, const struct peerid *peer)
+{
+	bool is_earlier = false;
+
+	if (cluster_standing(cluster, peer) == STANDING_OUT_OF_SERVICE)
+		cluster_find_member(cluster, peer, note_release, &is_earlier);
+	return is_earlier;
+}
+
+/* A peer that does not know the choice `no` would wait forever for this peer's copy before it
+ * releases its own. But it does not wait for a holder that has given up (confirm.h). */
+static void give_up_if_declined(const struct rpc_status *st, struct rpc_pin_info *info)
+{
+	if (info->status != STATUS_REMOTE ||
+	    choices_of_pin(st->cluster, &st->cluster->opt.self, &st->pin) != CHOICE_NO)
+		return;
+	info->status = STATUS_PIN_ERROR;
+	info->attempts = CONFIRM_ATTEMPTS;
+	info->error = rpc_text(DECLINED);
+	info->copy.partial = COPY_PARTIAL_NONE;
+}
+
 /* Other peers release their copies when this peer reports `pinned` without an error. So a status
- * that Kubo has not confirmed gets an error, and so does a copy that @awaits_check. */
+ * that Kubo has not confirmed gets an error, and so does a copy that @awaits_check. With
+ * @is_for_handover, the caller wants to release its copy. */
 static int encode_status(struct rpc_server *server, const struct cid *cid, bool awaits_check,
-			 struct buf *out)
+			 bool is_for_handover, struct buf *out)
 {
 	struct rpc_status st;
 	struct rpc_pin_info info;
@@ -48,6 +83,8 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, bool 
 		info.error = rpc_text(UNCHECKED);
 	else if (r == 0 && info.copy.partial == COPY_PARTIAL_USABLE && awaits_check)
 		info.copy.partial = COPY_PARTIAL_WAITING;
+	if (r == 0 && is_for_handover)
+		give_up_if_declined(&st, &info);
 	if (r == 0)
 		r = rpc_pin_info_encode(&info, out);
 	rpc_status_deinit(&st);
@@ -57,9 +94,10 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, bool 
 
 static void answer_status(struct rpc_server *server, struct gorpc_call *call, const struct cid *cid)
 {
+	const bool is_for_handover = leaves_without_choices(server->cluster, gorpc_call_peer(call));
 	struct buf out = BUF_INIT(0);
 
-	rpc_answer(call, encode_status(server, cid, false, &out), &out);
+	rpc_answer(call, encode_status(server, cid, false, is_for_handover, &out), &out);
 }
 
 static bool take_cid(struct gorpc_call *call, const uint8_t *data, size_t n, struct cid *ret)
@@ -97,7 +135,7 @@ static void answer_check(void *arg, bool is_whole)
 
 	if (check->wait.call)
 		rpc_answer(check->wait.call,
-			   encode_status(check->server, &check->cid, !is_whole, &out), &out);
+			   encode_status(check->server, &check->cid, !is_whole, true, &out), &out);
 	free(check);
 }
 

@@ -17,7 +17,7 @@ setup_file() {
 setup() {
 	skip_without_kubo
 	host_plug 2
-	peers_remove 1 2
+	peers_remove 1 2 3
 }
 
 # start_both PROGRAM [FILTER]: starts that program on the server, and the laptop with that filter for its configuration.
@@ -130,4 +130,42 @@ frees_photos() {
 	choose 2 no photos
 	frees_photos
 	has_copies 2 1/1 photos
+}
+
+# add_release COMMIT: starts that release as $release on host 3, with a copy of photos, which the laptop has declined.
+add_release() {
+	skip_without_release "$1"
+	release=$(release_program "$1")
+	start_both "$PINFS"
+	[ -e "$BATS_FILE_TMPDIR/kubo3" ] || kubo_hosts 3
+	PINFS=$release ours_init 3 "$connect_soon"
+	peers_know 3 1 2
+	PINFS=$release ours_start 3
+	wait_for 60 are_connected 1 2 3
+	choose 2 no photos
+	change 1 photos "film:$1"
+	wait_for 30 is_settled photos 1 3
+}
+
+# has_released N: whether host N is no holder of photos, and has no handover copy left.
+has_released() {
+	status_is "$(present "$1" photos .cid)" remote "$(mnt "$1")" && [ ! -s "$(mnt "$1")/ipfs/kept" ]
+}
+
+@test "release 0.2.0 gives its copies away without waiting for a machine with no" {
+	add_release d61bf9fc
+	pinfs_stop "$(mnt 3)"
+	config_set "$(cfg 3)" '.fuse.on_demand = true'
+	PINFS=$release ours_start 3
+	wait_for 30 has_released 3
+	fails grep pin_error "$(mnt 3)/status/$(present 3 photos .cid).json"
+	echo host3 >"$(mnt 3)/peers/remove"
+	wait_for 30 jq -e .handed_over "$(mnt 3)/status/summary"
+}
+
+# bats test_tags=extended
+@test "a release that asks for no checks can be removed beside a machine with no" {
+	add_release 87ba3579
+	peer_id 3 >"$(mnt 3)/peers/remove"
+	wait_for 30 has_released 3
 }
