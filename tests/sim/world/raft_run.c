@@ -228,19 +228,22 @@ static int run_request(struct daemon *daemon, void *arg)
 static void add_if_left_out(struct machine *machine)
 {
 	struct machine *other = any_member_but(machine);
+	const struct machine *entry = routes_find_entry(machine, other);
 
 	if (!status_of(machine).is_blank || status_of(other).n_listed == n_members)
 		return;
 	tell("(a known fault: the peer of %s is left out, so its user writes to peers/add)",
 	     machine->name);
 	peer_call(machine, run_request,
-		  cluster_request_for_peer(CLUSTER_PEER_ADD, &peer_of(other)->config->identity.id));
+		  cluster_request_for_peer(CLUSTER_PEER_ADD, &peer_of(entry)->config->identity.id));
 }
 
 static void expect_whole_cluster(void)
 {
-	const int64_t deadline = time_running() + READMISSION_TIME_MAX;
+	int64_t deadline;
 
+	routes_await_keepalives();
+	deadline = time_running() + READMISSION_TIME_MAX;
 	each_member (machine)
 		while (!is_whole(machine) && time_running() < deadline)
 			wait_for(POLL_TIME);

@@ -11,9 +11,11 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/tally.h"
 
 #define ROUTERS 4
+#define PEERSTORE_BYTES 65536
 #define POLL_TIME (2 * SECOND)
 #define KEEPALIVE_TIME (40 * SECOND) /* A silent connection ends within this time. */
 #define ROUTE_TIME_MAX (7 * MINUTE)  /* Dials pause for up to 5 minutes. */
@@ -76,9 +78,29 @@ static const struct machine *find_server(const struct machine *excluded)
 	return NULL;
 }
 
+static bool is_in_all_peerstores(const struct machine *server)
+{
+	static struct buf text;
+
+	each_machine (machine) {
+		const struct path file = path_in(disk_folder(machine->name).s, "peerstore");
+
+		if (machine == server || !is_member(machine))
+			continue;
+		buf_reset(&text);
+		if (path_read(file.s, PEERSTORE_BYTES, &text, NULL) < 0 ||
+		    buf_terminate(&text) < 0 ||
+		    !strstr((const char *)text.data, peer_address_of(server)))
+			return false;
+	}
+	return true;
+}
+
 void roam(struct machine *machine)
 {
-	if (has_routers && find_server(machine))
+	const struct machine *server = find_server(machine);
+
+	if (has_routers && server && is_in_all_peerstores(server))
 		move_machine(machine, (unsigned)choose(1 + ROUTERS));
 }
 

@@ -22,7 +22,8 @@ void use_routers(unsigned n);
 /* Does that in half of the seeds, and then returns true. Some others get only the setting. */
 bool choose_routers(unsigned n);
 
-/* In a run with routers, moves @machine as the seed chooses, unless it is the only server. */
+/* In a run with routers, moves @machine as the seed chooses, if all members have saved the address
+ * of another server. */
 void roam(struct machine *machine);
 
 /* Makes @machine a server if the last one has died. */
