@@ -261,13 +261,14 @@ int path_fsync_dir(const char *dir)
 	return r;
 }
 
+/* It allocates nothing, since it follows a rename that an error would not undo. */
 int path_fsync_parent(const char *path)
 {
-	char *copy = strdup(path);
-	int r = copy ? path_fsync_dir(dirname(copy)) : -ENOMEM;
+	char copy[PATH_MAX];
 
-	free(copy);
-	return r;
+	if (snprintf(copy, sizeof(copy), "%s", path) >= (int)sizeof(copy))
+		return -ENAMETOOLONG;
+	return path_fsync_dir(dirname(copy));
 }
 
 int path_refuse_link(const char *path, struct err *e)

@@ -50,12 +50,15 @@ int state_file_write(const struct cluster *cluster, const char *name, const json
 		     struct err *e)
 {
 	const struct path path = path_in(cluster->opt.data_folder, name);
-	char *text = doc ? json_dumps(doc, JSON_COMPACT) : NULL;
+	/* If memory is short, json_dumps can omit a key, and still succeed. */
+	const size_t n = doc ? json_dumpb(doc, NULL, 0, JSON_COMPACT) : 0;
+	char *text = n > 0 ? malloc(n) : NULL;
 	int r;
 
-	if (!text)
-		return err_sys(e, -ENOMEM, "cannot write %s", path.s);
-	r = path_write_atomic(path.s, text, strlen(text), 0600, e);
+	if (text && json_dumpb(doc, text, n, JSON_COMPACT) == n)
+		r = path_write_atomic(path.s, text, n, 0600, e);
+	else
+		r = err_sys(e, -ENOMEM, "cannot write %s", path.s);
 	free(text);
 	return r;
 }

@@ -137,8 +137,10 @@ static int read_own(const char *data_folder, struct buf *names, struct err *e)
 	int r = path_read(path.s, OWN_FILE_MAX, &text, NULL);
 
 	if (r == 0) {
+		/* If memory is short, Jansson reports a syntax error, or drops a character. */
+		errno = 0;
 		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
-		r = read_names(doc, names);
+		r = errno == ENOMEM ? -ENOMEM : read_names(doc, names);
 	}
 	json_decref(doc);
 	buf_deinit(&text);
