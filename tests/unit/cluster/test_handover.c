@@ -7,6 +7,7 @@
 #include "cluster/context/cluster_config.h"
 #include "cluster/context/context.h"
 #include "cluster/context/request.h"
+#include "cluster/members/choices_internal.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/others.h"
 #include "cluster/members/survey.h"
@@ -166,6 +167,12 @@ static void pass(struct fix *f)
 	handover_tick(&cluster);
 }
 
+static void move_and_ask(struct fix *f)
+{
+	move_away(f, 1);
+	pass(f);
+}
+
 static const char *failure = ""; /* in the next answers */
 static uint32_t attempts;
 
@@ -193,6 +200,12 @@ static void answer(struct fix *f, size_t request, enum status status)
 	answer_from(f, request, status, NULL);
 }
 
+static void confirm_both(struct fix *f, size_t first)
+{
+	answer(f, first, STATUS_PINNED);
+	answer(f, first + 1, STATUS_PINNED);
+}
+
 static void fail_call(size_t request, enum gorpc_error type, const char *text)
 {
 	const struct gorpc_handler *h = &requests[request].handler;
@@ -204,6 +217,12 @@ static void fail_call(size_t request, enum gorpc_error type, const char *text)
 static void refuse(struct fix *f, size_t request)
 {
 	fail_call(request, GORPC_FORBIDDEN, "");
+}
+
+static void expect_kept(struct fix *f)
+{
+	fix_after(f, 5);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 }
 
 static void until_released(struct fix *f)
@@ -225,21 +244,35 @@ TEST_WITH(a_copy_stays_until_enough_of_the_others_have_theirs, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	assert_int_equal(2, n_requests);
 	answer(f, 0, STATUS_PINNED);
 	answer(f, 1, STATUS_PINNING);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 	pass(f);
-	answer(f, 2, STATUS_PINNED);
-	answer(f, 3, STATUS_PINNED);
+	confirm_both(f, 2);
 	until_released(f);
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 	assert_int_equal(0, fix_unpins(f));
 	pass(f);
 	assert_int_equal(4, n_requests);
+}
+
+TEST_WITH(a_release_asks_again_if_the_choices_have_changed_during_its_query, setup, teardown)
+{
+	static struct choices choices = { .lock = PTHREAD_MUTEX_INITIALIZER };
+	struct fix *f = *state;
+
+	cluster.choices = &choices;
+	move_and_ask(f);
+	choices.version++;
+	confirm_both(f, 0);
+	expect_kept(f);
+	pass(f);
+	assert_int_equal(4, n_requests);
+	confirm_both(f, 2);
+	until_released(f);
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 }
 
 TEST_WITH(a_member_without_copies_keeps_a_pin_for_all_peers_until_the_holders_have_it, setup,
@@ -260,11 +293,9 @@ TEST_WITH(a_member_without_copies_keeps_a_pin_for_all_peers_until_the_holders_ha
 	pass(f);
 	answer(f, 0, STATUS_PINNED);
 	answer(f, 1, STATUS_PINNING);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 	pass(f);
-	answer(f, 2, STATUS_PINNED);
-	answer(f, 3, STATUS_PINNED);
+	confirm_both(f, 2);
 	until_released(f);
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 	tracker_set_standing(f->t, STANDING_HOLDER);
@@ -278,12 +309,10 @@ TEST_WITH(a_copy_stays_until_the_one_that_replaces_it_exists, setup, teardown)
 	struct fix *f = *state;
 
 	fewest = 1;
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	answer(f, 0, STATUS_PINNED);
 	answer(f, 1, STATUS_PINNING);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 	pass(f);
 	answer(f, 2, STATUS_PINNED);
 	refuse(f, 3); /* it may never tell */
@@ -313,14 +342,12 @@ TEST_WITH(a_copy_stays_where_the_kubo_of_another_is_away, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	answer(f, 0, STATUS_PINNED);
 	failure = "Kubo is unavailable";
 	answer(f, 1, STATUS_PINNED);
 	failure = "";
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 }
 
 /* Kubo would unpin it as soon as it is back, although the other copies may be gone by then. */
@@ -347,15 +374,13 @@ TEST_WITH(a_copy_stays_when_another_one_is_released, setup, teardown)
 	move_away(f, 2);
 	pass(f);
 	assert_int_equal(4, n_requests);
-	answer(f, 2, STATUS_PINNED);
-	answer(f, 3, STATUS_PINNED);
+	confirm_both(f, 2);
 	store_fix_cid(1, &f->pin.cid);
 	answer(f, 0, STATUS_PINNED);
 	answer(f, 1, STATUS_PINNING);
 	while (fix_kind(f, 2) != KUBO_UNPINNED)
 		fix_after(f, 1);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 }
 
 TEST_WITH(a_restart_forgets_no_copy_that_is_kept, setup, teardown)
@@ -371,8 +396,7 @@ TEST_WITH(a_restart_forgets_no_copy_that_is_kept, setup, teardown)
 	cluster.tracker = f->t;
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	pass(f);
-	answer(f, 0, STATUS_PINNED);
-	answer(f, 1, STATUS_PINNED);
+	confirm_both(f, 0);
 	until_released(f);
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 }
@@ -422,18 +446,15 @@ TEST_WITH(answers_for_allocations_of_before_release_nothing, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	fix_leave_to_other(f);
 	f->pin.allocations = &third;
 	f->pin.replication_min = 1;
 	fix_put(f);
 	fix_settle(f, 0);
-	answer(f, 0, STATUS_PINNED);
-	answer(f, 1, STATUS_PINNED);
+	confirm_both(f, 0);
 	fix_settle(f, 0);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 }
 
 /* Peer 3 has the pin; peer 2 does not trust this peer. */
@@ -464,8 +485,7 @@ TEST_WITH(copies_that_others_refuse_to_tell_about_are_counted_after_a_while, set
 	assert_int_equal(0, k.late);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	pass(f); /* peer 2 trusts this peer now */
-	answer(f, 4, STATUS_PINNED);
-	answer(f, 5, STATUS_PINNED);
+	confirm_both(f, 4);
 	until_released(f);
 	pass(f);
 	cluster_handovers(&cluster, &k);
@@ -546,13 +566,11 @@ TEST_WITH(a_copy_that_another_peer_has_in_the_same_kubo_is_left_to_it, setup, te
 
 	assert_int_equal(0,
 			 peerid_parse(KUBO_FAKE_ID_TEXT, strlen(KUBO_FAKE_ID_TEXT), &kubo, NULL));
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	answer_from(f, 0, STATUS_PINNED, &kubo);
 	answer(f, 1, STATUS_PINNED);
 	until_released(f);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 	assert_int_equal(0, fix_unpins(f));
 }
 
@@ -585,8 +603,7 @@ TEST_WITH(holders_must_have_checked_since_the_copy_became_a_kept_one, setup, tea
 	allocate_to_others(f);
 	fix_after(f, 7);
 	assert_int_equal(7000, pass_checking(f));
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 	assert_int_equal(12000, pass_checking(f));
 }
 
@@ -618,10 +635,8 @@ TEST_WITH(a_second_handover_of_a_pin_asks_for_a_new_check, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
-	answer(f, 0, STATUS_PINNED);
-	answer(f, 1, STATUS_PINNED);
+	move_and_ask(f);
+	confirm_both(f, 0);
 	until_released(f);
 	fix_after(f, 10);
 	move_away(f, 1);
@@ -649,8 +664,7 @@ TEST_WITH(an_earlier_release_is_taken_at_its_word, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	fail_call(0, GORPC_SERVER, NO_METHOD);
 	answer(f, 1, STATUS_PINNED);
 	assert_int_equal(3, n_requests);
@@ -666,26 +680,22 @@ TEST_WITH(an_earlier_release_that_is_still_pinning_is_waited_for, setup, teardow
 	struct fix *f = *state;
 
 	fewest = 1;
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	fail_call(0, GORPC_SERVER, NO_METHOD);
 	answer(f, 1, STATUS_PINNED);
 	answer(f, 2, STATUS_PINNING);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 }
 
 TEST_WITH(a_holder_whose_check_fails_is_not_taken_at_its_word, setup, teardown)
 {
 	struct fix *f = *state;
 
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	fail_call(0, GORPC_SERVER, "too many calls");
 	fail_call(1, GORPC_METHOD, NO_METHOD);
 	assert_int_equal(2, n_requests);
-	fix_after(f, 5);
-	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	expect_kept(f);
 }
 
 TEST_WITH(a_go_peer_is_only_asked_for_its_status, setup, teardown)
@@ -693,8 +703,7 @@ TEST_WITH(a_go_peer_is_only_asked_for_its_status, setup, teardown)
 	struct fix *f = *state;
 
 	go_peer = third;
-	move_away(f, 1);
-	pass(f);
+	move_and_ask(f);
 	assert_int_equal(2, n_requests);
 	for (size_t i = 0; i < 2; i++) {
 		assert_int_equal(peerid_equal(&requests[i].peer, &f->other), requests[i].is_check);
