@@ -6,11 +6,14 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/damaged.h"
 #include "cluster/pins/verdicts.h"
 #include "ipfs/kubo_damage.h"
 #include "store/history.h"
 #include "store/pinset.h"
+#include "store/records.h"
 #include "types/byte_map.h"
 #include "types/cid_set.h"
 #include "types/cid_text.h"
@@ -191,6 +194,30 @@ static int report_heard(void *report, const struct bulletin_copy *copy, struct h
 						       .n_awaited = copy->n_awaited });
 }
 
+/* Returns whether a choice has ended the fetch of @copy. Its holes are then no sign of a loss. */
+static bool is_abandoned(const struct report *report, const struct partial_copy *copy)
+{
+	const struct cluster *cluster = report->cluster;
+	struct version_record record = { .state = RECORD_OPEN };
+	bool is_given_up;
+	struct pin pin;
+	struct cid cid;
+	int r;
+
+	if (copy->was_whole || !choices_has_chosen(cluster))
+		return false;
+	pin_init(&pin);
+	r = pinset_read(report->txn, &copy->cid, &pin, NULL);
+	while (r == -ENOENT && records_next(report->txn, NULL, &record.key, &record) == 0) {
+		record_cid(&record, &cid);
+		if (cid_equal(&cid, &copy->cid))
+			r = record_decode(&record, &pin);
+	}
+	is_given_up = r == 0 && cluster_declines(cluster, &pin, &cluster->opt.self);
+	pin_deinit(&pin);
+	return is_given_up;
+}
+
 static int count_earlier(void *arg, const struct partial_copy *copy)
 {
 	struct report *report = arg;
@@ -200,6 +227,8 @@ static int count_earlier(void *arg, const struct partial_copy *copy)
 	struct cid block;
 
 	report->has_versions = true;
+	if (is_abandoned(report, copy))
+		return 0;
 	holes_list(report->txn, &copy->cid, &holes);
 	for (unsigned i = 0; i < EARLIER_HOLES_MAX && holes_next(&holes, &hole); i++) {
 		hole_cid(&hole, &block);

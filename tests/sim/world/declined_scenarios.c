@@ -84,6 +84,10 @@ static void give_up_half_a_folder(unsigned n_machines, enum choice of_alice)
 	wait_for(MINUTE);
 	expect_absent(bob, &leaf);
 	choose(alice, CHOICE_AUTO);
+	wait_for(5 * MINUTE);
+	if (files_has_problem(bob, PROBLEM_EARLIER_FILES_MISSING) ||
+	    files_has_problem(bob, PROBLEM_FILES_MISSING))
+		wrong("bob misses files of a folder that it has given up");
 	expect_freed(bob, &plan);
 	settle();
 }
