@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "types/hash.h"
 #include "util/container.h"
 #include "util/rfc3339.h"
 #include "util/utf8.h"
@@ -26,6 +27,7 @@
 #define KEY_PENDING PREFIX "pending"
 #define KEY_DATED PREFIX "dated"
 #define KEY_MINIMUM PREFIX "minimum"
+#define KEY_PASSED PREFIX "passed"
 
 #define DIGITS_MAX 18 /* so that a number fits into int64_t, also with a time added */
 
@@ -321,6 +323,34 @@ static void restore_minimum(struct pin *pin)
 
 	if (former > 0 && former > pin->replication_min && former <= pin->replication_max)
 		pin->replication_min = (int32_t)former;
+}
+
+int version_info_mark_passed(struct pin *pin, const struct peerid *peer, int64_t now_ns)
+{
+	struct editor editor;
+
+	if (!has_own_keys(pin))
+		return 0;
+	editor = edit_begin(pin, 1);
+	set_number(&editor, KEY_PASSED,
+		   hash_keyed((uint64_t)now_ns, peer->bytes, peer->len) % UINT32_MAX + 1);
+	return edit_end(&editor);
+}
+
+int64_t version_info_passed_mark(const struct pin *pin)
+{
+	return read_number(pin, KEY_PASSED);
+}
+
+int version_info_forget_holders(struct pin *pin)
+{
+	struct editor editor = edit_begin(pin, 0);
+
+	pin->n_allocations = 0;
+	restore_minimum(pin);
+	drop(&editor, KEY_MINIMUM);
+	drop(&editor, KEY_PASSED);
+	return edit_end(&editor);
 }
 
 int version_info_clear(struct pin *pin)

@@ -241,6 +241,16 @@ int version_info_set_copies_time(struct pin *pin, int64_t time);
  * folder does not lose its number if a present version is made from @pin. Returns 0 or -ENOMEM. */
 int version_info_lower_minimum(struct pin *pin, int32_t copies);
 
+/* Gives the version @pin a new mark, which says that @peer has changed only its holders at @now_ns
+ * (folders/versions/overridden.h). Other pins get none. Returns 0 or -ENOMEM. */
+int version_info_mark_passed(struct pin *pin, const struct peerid *peer, int64_t now_ns);
+
+/* Returns that mark, or 0. */
+int64_t version_info_passed_mark(const struct pin *pin);
+
+/* Removes the allocations and that mark, and puts a former minimum back. Returns 0 or -ENOMEM. */
+int version_info_forget_holders(struct pin *pin);
+
 /* Removes the metadata key "replaced" and all keys that begin with "pinfs.". Returns 0 or
  * -ENOMEM. */
 int version_info_clear(struct pin *pin);

@@ -60,8 +60,9 @@ int pinning_pass_on(const struct candidates_view *candidates, const struct peeri
 		    struct pin *pin);
 
 /* Returns whether @peer gives its allocation of @pin away by pinning_pass_on. It does with the
- * choice `no`. An on-demand peer also does for a version, for which it may have had `yes`. A peer
- * that is out of service does not, since its pins must not wait for offline holders. */
+ * choice `no`. Once this peer has made choices, it also does for the versions that it fetches only
+ * on demand, since it may have had `yes`. A peer that is out of service does not, since its pins
+ * must not wait for offline holders. */
 bool pinning_is_passed_on(const struct candidates_view *candidates, const struct pin *pin,
 			  const struct peerid *peer);
 

@@ -60,6 +60,7 @@ struct last_copy {
 	int64_t started_ms, next_ask_ms, rest_until_ms;
 	struct last_context context; /* It has the awaited moves at the start of the step. */
 	bool running, again;
+	bool keeps_some;        /* The step has found a version that stays. */
 	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
 	size_t n;
 	struct confirms questions;
@@ -342,6 +343,7 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 			continue;
 		if (is_lasting(last_copy, txn, &note, &verdict))
 			report(last_copy, txn, &note);
+		last_copy->keeps_some |= verdict.fate == LAST_KEEP;
 		if (verdict.fate == LAST_KEEP)
 			continue;
 		question = verdict.fate == LAST_HAND_OVER
@@ -374,9 +376,12 @@ void last_copy_tick(struct folders *folders)
 	    cluster->closing || cluster_importing(cluster) ||
 	    store_read(cluster->opt.store, &txn) < 0)
 		return;
+	last_copy->keeps_some = false;
 	if (has_all_names(txn) && sweep_read_context(folders, &last_copy->context))
 		collect(last_copy, txn);
 	store_read_end(txn);
+	if (last_copy->keeps_some)
+		sweep_ask_about_moves(folders);
 	/* If this peer is behind, a change that it has not received yet may restore the name. */
 	if (last_copy->n > 0 &&
 	    cluster_is_behind(cluster, clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS))

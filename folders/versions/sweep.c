@@ -17,12 +17,15 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
+#include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
 #include "folders/merging/splits.h"
 #include "folders/versions/eviction.h"
+#include "folders/versions/overridden.h"
 #include "folders/versions/present.h"
 #include "folders/versions/record_scan.h"
+#include "folders/versions/remote_moves.h"
 #include "folders/versions/removed_names.h"
 #include "folders/versions/versions.h"
 #include "store/hearsay.h"
@@ -46,6 +49,7 @@
 #define REST_SHARE 20
 /* Maximum number of pins in one request. */
 #define CHANGES_AT_ONCE 256
+#define REPEATS_AT_ONCE 64 /* The same for overridden changes. */
 /* How long this peer waits for each member whose turn comes first (see is_own_turn). */
 #define TURN_S 3
 /* A version that arrives over this long after it was stored may come from an import. */
@@ -70,6 +74,9 @@ struct pass {
 	struct retention_entry *entries; /* the @n earlier versions */
 	size_t n;
 	struct moves moves;
+	struct buf remote_moves;              /* struct remote_move */
+	uint64_t overriding[REPEATS_AT_ONCE]; /* the serials of pins that override a change */
+	size_t n_overriding;
 	uint64_t present_bytes, lacking; /* see struct eviction_survey */
 	struct dismissals dismissals;
 	struct removed_names removed;
@@ -86,6 +93,7 @@ struct sweep {
 	unsigned n_running; /* a pass, or the changes of its pins and of its records */
 	struct tracker_batch record_changes;
 	struct eviction eviction;
+	struct remote_moves remote_moves;
 	/* Whether a pass is due, and whether one has to search the whole pinset. */
 	bool is_due, search_due;
 	uint64_t invalidations; /* cluster.invalidations at the last tick */
@@ -134,6 +142,7 @@ void sweep_free(struct folders *folders)
 		return;
 	buf_deinit(&sweep->pass.serials);
 	buf_deinit(&sweep->changed);
+	buf_deinit(&sweep->remote_moves.list);
 	problems_deinit(&sweep->removal_problems);
 	free(sweep);
 }
@@ -215,14 +224,20 @@ static void note_move(struct moves *moves, const struct store_txn *txn, const st
 			 is_late ? arrived : 0, holes.has_accepted);
 }
 
-/* Notes the last move of the present version @cid of other holders, if they lack blocks of it. */
-static void note_remote_move(struct moves *moves, const struct store_txn *txn,
-			     const struct cid *cid, int64_t borrowed)
+/* Notes the last move of the present version @cid of other holders. Returns 0 or -ENOMEM. */
+static int note_remote_move(struct pass *pass, const struct store_txn *txn, uint64_t serial,
+			    const struct cid *cid, int64_t borrowed)
 {
+	const struct remote_move move = { .serial = serial, .borrowed = borrowed };
 	struct hole_facts root;
 
-	if (borrowed > 0 && (hearsay_has_copy(txn, cid) || hearsay_find_hole(txn, cid, &root) == 1))
-		add_move(moves, borrowed, 0, true);
+	if (borrowed == 0)
+		return 0;
+	if (hearsay_has_copy(txn, cid) || hearsay_find_hole(txn, cid, &root) == 1)
+		add_move(&pass->moves, borrowed, 0, true);
+	if (choices_version(pass->cluster) == 0)
+		return 0;
+	return buf_append(&pass->remote_moves, &move, sizeof(move));
 }
 
 static bool takes_space(const struct store_txn *txn, const struct pin *pin,
@@ -269,9 +284,14 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 		note_move(&pass->moves, txn, pin, &entry.info, &status, row.changed_ns / NS_PER_S);
 	if (status.status == STATUS_REMOTE && pass->holds_copies &&
 	    !version_is_earlier(&entry.info))
-		note_remote_move(&pass->moves, txn, &pin->cid, entry.info.borrowed);
-	r = vanished_note_pin(&pass->records.vanished, pin);
-	if (r < 0)
+		r = note_remote_move(pass, txn, serial, &pin->cid, entry.info.borrowed);
+	if (r < 0 || vanished_note_pin(&pass->records.vanished, pin) < 0)
+		return -ENOMEM;
+	/* A new expiry would make the overriding value final. */
+	r = overridden_check(pass->cluster, txn, &row, pin);
+	if (r == 1 && pass->n_overriding < REPEATS_AT_ONCE)
+		pass->overriding[pass->n_overriding++] = serial;
+	if (r == 1 || r == -ENOMEM)
 		return r;
 	/* If "replaced" is not a time, a user has set that key and the expiry. */
 	if (entry.info.replaced == 0) {
@@ -420,6 +440,17 @@ static void on_changed(struct cluster_request *rq, int status)
 	cluster_request_free(rq);
 }
 
+static void post(struct sweep *sweep, struct cluster_request *rq)
+{
+	if (!rq)
+		return;
+	rq->who.peer = sweep->folders->cluster->opt.self;
+	rq->done = on_changed;
+	rq->arg = sweep;
+	sweep->n_running++;
+	cluster_post(sweep->folders->cluster, rq);
+}
+
 /* Returns whether this peer applies the action of @entry now; if not, schedules another pass. Any
  * member with a confirmed clock can set a pending expiry, but one is enough. So the members take
  * turns by @position, counted from the arrival of the version. */
@@ -440,7 +471,6 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	static const struct cid any = { 4, { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0 } };
 	struct candidates_view *members;
 	struct sweep_changes *changes;
-	struct cluster_request *rq;
 	unsigned position;
 	size_t first = 0, n = 0;
 
@@ -460,14 +490,7 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	changes->plan = (struct change_plan){ .items_max = n, .fill = fill_changes };
 	changes->clock = pass->clock;
 	memcpy(changes->entries, pass->entries, n * sizeof(changes->entries[0]));
-	rq = cluster_change_planned(&changes->plan);
-	if (!rq)
-		return;
-	rq->who.peer = sweep->folders->cluster->opt.self;
-	rq->done = on_changed;
-	rq->arg = sweep;
-	sweep->n_running++;
-	cluster_post(sweep->folders->cluster, rq);
+	post(sweep, cluster_change_planned(&changes->plan));
 }
 
 /* ---- changing the records ---- */
@@ -556,6 +579,11 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	retention_plan(pass->entries, pass->n, &demand, &pass->clock);
 	post_record_changes(sweep, pass);
 	post_changes(sweep, pass);
+	if (pass->n_overriding == 0)
+		return;
+	sweep->next_pass_ms = clock_mono_ms() + RETRY_MS;
+	if (cluster_caught_up(folders->cluster))
+		post(sweep, overridden_request(pass->overriding, pass->n_overriding));
 }
 
 static void pass_done(uv_work_t *work, int cancelled)
@@ -570,6 +598,7 @@ static void pass_done(uv_work_t *work, int cancelled)
 	sweep->next_pass_ms =
 	    pass->n > 0 || pass->records.n_closed > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
 	sweep->moves = pass->moves;
+	remote_moves_replace(&sweep->remote_moves, &pass->remote_moves);
 	sweep->moves.are_known = !cancelled && pass->status == 0;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
 		pass->status = splits_restart(sweep->folders, &pass->serials);
@@ -677,12 +706,19 @@ static int list_relatives(void *folders, const struct version_vector *vector, st
 bool sweep_read_context(struct folders *folders, struct last_context *ret)
 {
 	const struct sweep *sweep = folders->sweep;
+	struct moves moves = sweep->moves;
 
-	*ret = (struct last_context){ sweep->moves.awaited, list_relatives, folders };
+	add_move(&moves, remote_moves_latest(&sweep->remote_moves), 0, false);
+	*ret = (struct last_context){ moves.awaited, list_relatives, folders };
 	if (sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0 ||
 	    sweep->invalidations != folders->cluster->invalidations)
 		ret->moves.latest = ret->moves.marked = INT64_MAX;
 	return sweep->moves.are_known;
+}
+
+void sweep_ask_about_moves(struct folders *folders)
+{
+	remote_moves_ask(&folders->sweep->remote_moves, folders->cluster);
 }
 
 bool sweep_has_failed_move(const struct folders *folders)

@@ -6,6 +6,7 @@
  *   - It postpones the expiry of a version if local edits that are not stored yet may need the
  *     version's blocks.
  *   - If Kubo is short of space, it "evicts" versions: it makes them expire early (eviction.h).
+ *   - It repeats the changes that a reallocation has overridden (overridden.h).
  *   - It ends this peer's records whose time is over, and those of evicted versions.
  *
  * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
@@ -46,6 +47,9 @@ void sweep_note_new_version(struct folders *folders);
 /* Fills @ret (store/last_versions.h) from the last pass. The latest move is unknown while a pass
  * has yet to read changed pins. Returns false before the first pass, and after a failed one. */
 bool sweep_read_context(struct folders *folders, struct last_context *ret);
+
+/* Asks other holders whether the awaited moves have arrived. Call it while last versions stay. */
+void sweep_ask_about_moves(struct folders *folders);
 
 /* Returns whether the destination of an awaited move has an accepted hole. */
 bool sweep_has_failed_move(const struct folders *folders);

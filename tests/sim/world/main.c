@@ -73,6 +73,7 @@ static const struct scenario *scenario_at(unsigned index)
 							 report_scenarios,
 							 unit_scenarios,
 							 moving_scenarios,
+							 divided_scenarios,
 							 time_scenarios,
 							 hole_scenarios,
 							 last_version_scenarios,

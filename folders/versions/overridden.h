@@ -1,0 +1,29 @@
+/*
+ * Repeats the changes of versions that a concurrent reallocation has overridden.
+ *
+ * In crdt mode, one value of a pin wins as a whole. So a member that passes a version on
+ * (pinning_pass_on) can undo its removal or its return on a machine that is offline. After a
+ * rewind, that can leave a folder without any present version.
+ *
+ * The history keeps the values that have lost. A value that only passes the pin on is a *passing*.
+ * It is the first value with its mark (version_info_mark_passed), which later ones may inherit. If
+ * a passing wins, the pin is to get the value that would win without all passings. That repetition
+ * is a passing too, so several members may make it, and it hides no further change for long.
+ *
+ * Private to folders/. The module has no state, and any thread may call it.
+ */
+#pragma once
+
+#include "store/pinset.h"
+
+struct cluster;
+struct cluster_request;
+
+/* Returns 1 if the @pin of @row overrides a change, and this peer may change pins. Otherwise
+ * returns 0 or -errno. */
+int overridden_check(const struct cluster *cluster, const struct store_txn *txn,
+		     const struct pin_row *row, const struct pin *pin);
+
+/* Creates a request that repeats the overridden changes of the @n pins with these @serials. It
+ * checks each pin again. Returns NULL if memory is short. */
+struct cluster_request *overridden_request(const uint64_t *serials, size_t n);
