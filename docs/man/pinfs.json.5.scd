@@ -325,6 +325,9 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	tunnel, and they reach only members and their Kubo nodes. The setting has no
 	effect if the secret is empty and all peers are trusted.
 
+	*ipfs-cluster-service* accepts relayed connections without a setting, but
+	its Kubo gets no tunnel.
+
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days, or for an hour; see
 	*pinfs-files*(7). For the pin of a version, the value of the peer that
