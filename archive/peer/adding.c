@@ -4,6 +4,7 @@
 
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
+#include "cluster/members/choices.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/pinning.h"
@@ -301,7 +302,10 @@ int adding_commit(const struct adding *adding, struct adding_pin *pins, size_t n
 		if (r == -ENOSPC && clock_mono_ms() >= until_ms)
 			return err_set(e, r,
 				       "no member can take a copy of the pins: start a peer that "
-				       "holds copies and has free space, and repeat the command");
+				       "holds copies and has free space%s, and repeat the command",
+				       choices_has(peer->cluster, NULL, CHOICE_NO)
+					   ? ", or take back a \"no\" in status/keep"
+					   : "");
 		if (r != -EAGAIN && r != -ENOSPC)
 			return r < 0 ? err_sys(e, r, "cannot compare the snapshot with the pinset")
 				     : 0;
