@@ -235,8 +235,6 @@ static int note_remote_move(struct pass *pass, const struct store_txn *txn, uint
 		return 0;
 	if (hearsay_has_copy(txn, cid) || hearsay_find_hole(txn, cid, &root) == 1)
 		add_move(&pass->moves, borrowed, 0, true);
-	if (choices_version(pass->cluster) == 0)
-		return 0;
 	return buf_append(&pass->remote_moves, &move, sizeof(move));
 }
 

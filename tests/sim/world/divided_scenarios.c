@@ -162,8 +162,7 @@ static void an_import_brings_back_a_version_that_was_handed_over(void)
 
 const struct scenario divided_scenarios[] = {
 	SCENARIO(a_moved_file_stays_until_its_new_holder_has_it),
-	KNOWN_FAULT(a_moved_file_also_stays_if_only_numbers_divide_the_folders,
-		    "bob has no copy of work"),
+	SCENARIO(a_moved_file_also_stays_if_only_numbers_divide_the_folders),
 	SCENARIO(the_only_keeper_hands_over_after_peers_remove),
 	SCENARIO(a_rewind_wins_against_a_concurrent_handover),
 	SCENARIO(a_rewind_wins_against_a_handover_of_only_the_earlier_versions),
