@@ -5,6 +5,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/raft_run.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -334,7 +335,25 @@ static void a_choice_does_not_reach_a_folder_that_had_the_name_before(void)
 	expect_choice(bob, CHOICE_AUTO, "rome");
 }
 
+/* A failed pin starts the pause between two passes that move pins away. */
+static void a_removed_raft_member_leaves_as_soon_as_its_copies_have_moved(void)
+{
+	peers_use_raft();
+	share_a_folder(3);
+	block_kubo(carol);
+	save(alice, "trip/hotel.txt");
+	wait_for(4 * MINUTE);
+	save(carol, "work/report.txt");
+	wait_for(STORE_TIME);
+	remove_peer(alice, carol);
+	plug_in(carol);
+	wait_for(MOVE_TIME);
+	if (!raft_has_left(carol))
+		wrong("carol should have left the cluster");
+}
+
 const struct scenario moving_scenarios[] = {
+	SCENARIO(a_removed_raft_member_leaves_as_soon_as_its_copies_have_moved),
 	SCENARIO(another_machine_takes_all_versions_also_after_an_import),
 	SCENARIO(another_machine_takes_all_versions_in_raft_mode),
 	SCENARIO(a_present_version_waits_for_a_taker_and_stays_writable),

@@ -254,6 +254,11 @@ static void expect_whole_cluster(void)
 
 /* ---- changes of the membership ---- */
 
+bool raft_has_left(struct machine *machine)
+{
+	return status_of(machine).is_blank;
+}
+
 void raft_lose_disk(struct machine *machine)
 {
 	const struct path pinset = path_in(peer_of(machine)->data_folder, "");
@@ -278,7 +283,7 @@ static void remove_member(void)
 	tell("%s removes the peer of %s", author->name, machine->name);
 	if (peer_call(author, run_request, cluster_request_peer_remove(machine->name)) < 0)
 		return;
-	while (!status_of(machine).is_blank) {
+	while (!raft_has_left(machine)) {
 		if (time_running() > deadline)
 			wrong("the peer of %s does not learn of its removal", machine->name);
 		wait_for(POLL_TIME);

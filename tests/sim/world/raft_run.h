@@ -12,5 +12,8 @@ void raft_run(void);
 /* Returns whether the peer of @machine runs, and takes itself for the leader. */
 bool raft_is_leader(struct machine *machine);
 
+/* Returns whether the peer of @machine runs, and is in no raft cluster. */
+bool raft_has_left(struct machine *machine);
+
 /* Cuts the power of a running machine, and removes its pinset and its log. */
 void raft_lose_disk(struct machine *machine);
