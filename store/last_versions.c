@@ -164,6 +164,89 @@ int last_versions_list_names(const struct store_txn *txn, const struct pin *pin,
 	return r < 0 ? r : add_recorded_names(txn, vector, ret);
 }
 
+/* ---- copies that only a record keeps ---- */
+
+/* Sets @ret to the latest record of the folder of @present, among those with the @names. Returns 1
+ * if @present covers it, 0 if not or if there is none, or -errno. */
+static int find_latest_record(const struct store_txn *txn, const struct version_vector *present,
+			      const struct buf *names, struct version_record *ret)
+{
+	struct version_vector vector = { 0 };
+	bool is_found = false, is_covered = false;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	buf_each_text (name, names) {
+		struct version_record record = { .state = RECORD_OPEN };
+
+		while (r != -ENOMEM && records_next(txn, name, &record.key, &record) == 0) {
+			pin_reset(&pin);
+			r = record_decode(&record, &pin);
+			if (r == 0)
+				r = version_vector_of_pin(&pin, &vector);
+			if (r < 0 || !version_vector_related(present, &vector) ||
+			    (is_found && record_serial(&record) < record_serial(ret)))
+				continue;
+			*ret = record;
+			is_found = true;
+			is_covered = version_vector_covers(present, &vector);
+		}
+	}
+	version_vector_deinit(&vector);
+	pin_deinit(&pin);
+	return r == -ENOMEM ? r : is_covered;
+}
+
+static bool is_only_recorded(const struct store_txn *txn, const struct cid *cid)
+{
+	const struct cid_records records = records_of_cid(txn, cid);
+	struct check_record check;
+	struct note note;
+
+	checks_get(txn, cid, &check);
+	return records.is_postponed && !records.is_open && !check.is_gone &&
+	       notes_find_last_version(txn, cid, &note) == -ENOENT;
+}
+
+int last_versions_reclaim(struct store_txn *txn, const struct cid *unfetched)
+{
+	struct version_record record = { .state = RECORD_OPEN };
+	struct version_vector vector = { 0 };
+	struct buf names = BUF_INIT(0);
+	struct version_info info;
+	struct pin pin;
+	int r;
+
+	if (records_of_cid(txn, unfetched).may_exist)
+		return 0;
+	pin_init(&pin);
+	r = pinset_read(txn, unfetched, &pin, NULL);
+	if (r == 0)
+		version_info_read(&pin, &info);
+	if (r < 0 || version_is_earlier(&info) || pin.name.n == 0 ||
+	    pin.name.n > VERSION_VECTOR_NAME_MAX) {
+		r = r == -ENOMEM ? r : 0;
+		goto out;
+	}
+	r = version_vector_of_pin(&pin, &vector);
+	if (r >= 0)
+		r = last_versions_list_names(txn, &pin, &vector, &names);
+	if (r == 0)
+		r = find_latest_record(txn, &vector, &names, &record);
+	if (r != 1)
+		goto out;
+	pin_reset(&pin);
+	r = record_decode(&record, &pin);
+	if (r == 0 && is_only_recorded(txn, &pin.cid))
+		r = notes_put_last_version(txn, &pin);
+out:
+	buf_deinit(&names);
+	version_vector_deinit(&vector);
+	pin_deinit(&pin);
+	return r;
+}
+
 /* ---- substitutes ---- */
 
 struct search {

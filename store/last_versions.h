@@ -9,7 +9,7 @@
  * Invariant: while its folder exists, a last version is unpinned only for a later version whose
  * copy is checked, and has no hole (holes.h) that the last version does not have too.
  *
- * The module has no state. Any thread may call these functions.
+ * The module has no state. Any thread may call the functions that only read.
  */
 #pragma once
 
@@ -27,6 +27,11 @@ int last_versions_list_names(const struct store_txn *txn, const struct pin *pin,
 int last_versions_read_vector(const struct store_txn *txn, const char *folder,
 			      const struct history *history, const struct history_entry *entry,
 			      struct version_vector *ret);
+
+/* A former holder may have its latest copy of a folder only because of a record (records.h). This
+ * function makes that copy a last version again, if the present version @unfetched covers it. Call
+ * it on the writer's thread when a fetch has failed. Returns 0 or -errno. */
+int last_versions_reclaim(struct store_txn *txn, const struct cid *unfetched);
 
 /* ---- substitutes ---- */
 

@@ -363,6 +363,20 @@ static int format_last_version(const struct pin *pin, const struct version_info 
 	return r < 0 ? r : 1;
 }
 
+int notes_put_last_version(struct store_txn *txn, const struct pin *pin)
+{
+	struct buf encoded = BUF_INIT(0);
+	struct version_info version;
+	int r;
+
+	version_info_read(pin, &version);
+	r = format_last_version(pin, &version, HISTORY_PROBABLE, &encoded);
+	if (r == 1)
+		r = notes_put_last_versions(txn, encoded.data, encoded.len);
+	buf_deinit(&encoded);
+	return r;
+}
+
 /* Even a copy that is not usable can be the only one with some files. */
 static bool has_part(const struct store_txn *txn, const struct pin *pin,
 		     const struct status_row *status)

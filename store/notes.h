@@ -107,6 +107,9 @@ int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct b
 /* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */
 int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n);
 
+/* Stores a NOTE_LAST_VERSION for @pin, whose content Kubo probably has. Returns 0 or -errno. */
+int notes_put_last_version(struct store_txn *txn, const struct pin *pin);
+
 /* Deletes all notes. Returns 0 or -errno. */
 int notes_clear(struct store_txn *txn);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "store/last_versions.h"
 #include "store/records.h"
 #include "util/clock.h"
 
@@ -281,6 +282,9 @@ static int save_attempt(struct store_txn *txn, struct op *op, struct pin *pin)
 {
 	int r = save_record(txn, op);
 
+	/* This must precede the status, with which a usable copy gets a record of its own. */
+	if (r == 0 && op->kind == OP_PIN && op->result == STATUS_PIN_ERROR && op->folder != 0)
+		r = last_versions_reclaim(txn, &op->cid);
 	if (r == 0)
 		r = save_holes(txn, op);
 	if (r == 0)

@@ -525,7 +525,52 @@ static void a_former_holder_does_not_fall_back_behind_versions_that_it_has_read(
 	settle();
 }
 
+/* Lets the only holder change the folder, until the other machine has only records of it. */
+static void leave_only_records(struct machine *holder, struct machine *former)
+{
+	save(holder, "trip/hotel.txt");
+	settle();
+	sleep_for(3 * HOUR);
+	block_kubo(holder);
+	save(holder, "trip/notes.txt");
+	wait_for(STORE_TIME);
+	collect_garbage(former);
+}
+
+static void lose_the_only_holder(struct machine *holder, struct machine *former)
+{
+	destroy_machine(holder);
+	remove_peer(former, holder);
+	wait_for(10 * MINUTE);
+	let_a_week_pass();
+	settle();
+}
+
+static void a_former_holder_brings_a_lost_folder_back_from_its_record(void)
+{
+	struct machine *holder = leave_one_holder(), *former = holder == alice ? bob : alice;
+	const int photo = look(former, "trip/photo");
+
+	leave_only_records(holder, former);
+	lose_the_only_holder(holder, former);
+	expect_file("trip/photo", photo);
+}
+
+static void a_record_brings_back_a_lost_folder_that_was_renamed_since(void)
+{
+	struct machine *holder = leave_one_holder(), *former = holder == alice ? bob : alice;
+	const int photo = look(former, "trip/photo");
+
+	leave_only_records(holder, former);
+	rename_folder(holder, "trip", "summer");
+	wait_for(STORE_TIME);
+	lose_the_only_holder(holder, former);
+	expect_file("summer/photo", photo);
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(a_former_holder_brings_a_lost_folder_back_from_its_record),
+	SCENARIO(a_record_brings_back_a_lost_folder_that_was_renamed_since),
 	SCENARIO(a_former_holder_does_not_fall_back_behind_versions_that_it_has_read),
 	SCENARIO(a_record_that_a_scrub_could_not_fetch_heals_when_a_holder_returns),
 	SCENARIO(an_offline_laptop_without_copies_does_not_go_back_to_its_own_version),
