@@ -72,6 +72,14 @@ bool http_is_owner(const struct http_request *rq)
 	return !is_forwarded(rq) && socket_user(http_socket(rq), &uid) == 0 && uid == geteuid();
 }
 
+/* A page at a host name that others can claim may come from another machine. */
+bool http_may_end_records(const struct http_request *rq)
+{
+	const struct http_head head = http_request_head(rq);
+
+	return http_is_owner(rq) && !http_guard_is_claimable(rq->server->config, &head);
+}
+
 bool http_identify(struct http_request *rq)
 {
 	if (!http_uses_rights(rq->server) || rq->is_public || is_forwarded(rq) ||

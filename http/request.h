@@ -227,6 +227,9 @@ bool http_has_modes(const struct http_request *rq);
  * rights. */
 bool http_is_owner(const struct http_request *rq);
 
+/* Returns whether a garbage collection that this client requests also ends records. */
+bool http_may_end_records(const struct http_request *rq);
+
 /* Yields to other clients, and then calls @fn, unless the request has ended meanwhile. Use it to
  * split long work into turns: examine at most PINSET_TURN_ROWS pins, end the read transaction, and
  * continue in @fn. */

@@ -412,9 +412,9 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 	buf_reset(&space->gc.keys);
 	space->gc.error = space->gc.failure = (struct err){ 0 };
 	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
+	space->gc.is_running = true;
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
-	space->gc.is_running = true;
 	space->gc.has_met_hole = false;
 	space->gc.n_repeats = 0;
 	space->gc.occasion = occasion;

@@ -56,7 +56,8 @@ struct miss {
 
 /* The garbage collections that the tracker starts in Kubo. */
 struct repo_gc {
-	bool is_running; /* The @rescue is running, or the @call that follows it. */
+	/* The @rescue is running, or the @call that follows it. It changes under tracker.lock. */
+	bool is_running;
 	struct rescue rescue;
 	struct kubo_call *call;
 	enum rescue_occasion occasion;

@@ -169,13 +169,15 @@ void tracker_delay_gc(struct tracker *tracker, bool delays)
 	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
 }
 
-/* Appends the keys, the end of their array, and the error. The caller has locked tracker.lock. */
+/* Appends the keys, the end of their array, and the state. The caller has locked tracker.lock. */
 static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
 {
 	int r = buf_append(out, gc->keys.data, gc->keys.len);
 
 	if (r < 0)
 		return r;
+	if (gc->is_running)
+		return buf_str(out, "],\"running\":true");
 	if (!gc->error.code)
 		return buf_str(out, "]");
 	r = buf_str(out, "],");

@@ -202,6 +202,8 @@ static int add_choice(struct span word, struct span name, struct buf *lines, str
 	struct named_choice line = { .choice = CHOICE_AUTO };
 	int r;
 
+	if (word.p[0] == '#')
+		return 0;
 	if (is_word(word, choice_word(CHOICE_YES)))
 		line.choice = CHOICE_YES;
 	else if (is_word(word, choice_word(CHOICE_NO)))

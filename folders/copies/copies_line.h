@@ -41,7 +41,8 @@ struct copies_line {
 int copies_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);
 
 /* Does the same for status/keep, with a struct named_choice for each line. A name between double
- * quotes is a JSON string. Returns 0, -EINVAL, -EFBIG or -ENOMEM. */
+ * quotes is a JSON string, and a line that begins with # is a comment. Returns 0, -EINVAL, -EFBIG
+ * or -ENOMEM. */
 int choice_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);
 
 /* Appends the UTF-8 @name so that it is safe to print, and choice_lines_parse reads it back.

@@ -39,6 +39,22 @@ static int is_present(const struct store_txn *txn, const char *shown)
 	return r;
 }
 
+/* The overlay is read before the pinset, so that a new folder is in at least one of them. */
+int folder_choices_name_exists(struct folders *folders, const char *shown)
+{
+	struct store_txn *txn;
+	int r;
+
+	if (content_has_unstored(folders->content, shown))
+		return 1;
+	r = store_read(folders->cluster->opt.store, &txn);
+	if (r < 0)
+		return r;
+	r = is_present(txn, shown);
+	store_read_end(txn);
+	return r;
+}
+
 static bool is_wanted_elsewhere(struct cluster *cluster, const char *shown)
 {
 	char name[NAME_MAX + 1];
@@ -64,24 +80,15 @@ static int check_change(struct folders *folders, const struct named_choice *chan
 {
 	struct cluster *cluster = folders->cluster;
 	const enum choice former = choices_of_name(cluster, &cluster->opt.self, change->name);
-	struct store_txn *txn;
-	bool is_unstored;
 	int r;
 
 	if (!wants(cluster, former) || wants(cluster, change->choice) ||
 	    is_wanted_elsewhere(cluster, change->name))
 		return 0;
-	/* The overlay is read before the pinset, so that a new folder is in at least one of them.
-	 */
-	is_unstored = content_has_unstored(folders->content, change->name);
-	r = store_read(cluster->opt.store, &txn);
-	if (r == 0) {
-		r = is_present(txn, change->name);
-		store_read_end(txn);
-	}
+	r = folder_choices_name_exists(folders, change->name);
 	if (r < 0)
 		return err_sys(e, r, "cannot read the versions of files/%s", change->name);
-	if (r == 0 && !is_unstored)
+	if (r == 0)
 		return 0;
 	return err_set(
 	    e, -ENOSPC,

@@ -19,6 +19,9 @@ struct folders;
 struct problems;
 struct store_txn;
 
+/* Returns 1 if files/ has the name @shown, stored or not, 0 if it does not, or -errno. */
+int folder_choices_name_exists(struct folders *folders, const char *shown);
+
 /* Creates the request that applies all @n @changes or none. Returns 0, -ENOSPC if this peer would
  * give up an existing folder that no other member wants, or another -errno. */
 int folder_choices_request(struct folders *folders, const struct named_choice *changes, size_t n,

@@ -324,20 +324,34 @@ TEXT_OPS(files_copies, .asks = true, .ask = ask_copies, .answered = copies_answe
 
 /* ---- status/keep ---- */
 
+#define UNMATCHED_HEADING "# files/ lacks these names. To forget one, write: auto NAME\n"
+
+static int print_choice(const struct named_choice *choice, struct buf *out)
+{
+	int r = buf_printf(out, "%s ", choice_word(choice->choice));
+
+	if (r == 0)
+		r = choice_lines_spell_name(choice->name, out);
+	return r < 0 ? r : buf_byte(out, '\n');
+}
+
+/* A name that cannot be looked up counts as existing, so that a damaged store hides no choice. */
 static int render_files_keep(struct call *call, uint64_t ino, struct buf *out,
 			     int64_t *ret_mtime_ns)
 {
-	struct buf list = BUF_INIT(0);
+	struct buf list = BUF_INIT(0), unmatched = BUF_INIT(0);
 	int r = choices_list(call->fs->cluster, &list);
 	const struct named_choice *all = (const void *)list.data;
 
 	for (size_t i = 0; r == 0 && i < list.len / sizeof(*all); i++) {
-		r = buf_printf(out, "%s ", choice_word(all[i].choice));
-		if (r == 0)
-			r = choice_lines_spell_name(all[i].name, out);
-		if (r == 0)
-			r = buf_byte(out, '\n');
+		const bool exists = folder_choices_name_exists(call->fs->folders, all[i].name) != 0;
+
+		r = print_choice(&all[i], exists ? out : &unmatched);
 	}
+	if (r == 0 && unmatched.len > 0)
+		r = buf_printf(out, UNMATCHED_HEADING "%.*s", (int)unmatched.len,
+			       (const char *)unmatched.data);
+	buf_deinit(&unmatched);
 	buf_deinit(&list);
 	return r;
 }

@@ -11,7 +11,6 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/replicas/balance.h"
 #include "cluster/safety/dismissals.h"
-#include "http/guard.h"
 #include "http/internal.h"
 #include "http/rest/rest.h"
 #include "util/container.h"
@@ -214,15 +213,10 @@ void rest_get_metric_names(struct http_request *rq)
 void rest_post_gc(struct http_request *rq)
 {
 	struct cluster_request *peer_rq = cluster_request_new(CLUSTER_GC_ALL);
-	const struct http_head head = http_request_head(rq);
 
-	/* A page at a host name that others can claim may come from another machine. */
 	if (peer_rq)
-		peer_rq->gc_all =
-		    (struct gc_all_args){ .local_only = rest_is_local(rq),
-					  .ends_records =
-					      http_is_owner(rq) &&
-					      !http_guard_is_claimable(rq->server->config, &head) };
+		peer_rq->gc_all = (struct gc_all_args){ .local_only = rest_is_local(rq),
+							.ends_records = http_may_end_records(rq) };
 	http_ask(rq, peer_rq, http_reply_answer);
 }
 

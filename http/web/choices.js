@@ -4,12 +4,13 @@ import { post, undoButton } from './edits.js';
 import { entriesOf } from './listing.js';
 import { ask, button, element, openDialog, say, update } from './page.js';
 import { shown } from './paths.js';
+import { json } from './peer.js';
 import { askToCollect } from './problems.js';
 import { listed, nameOf } from './words.js';
 
 const NO_ROOM = 507;
 const PROMISES = {
-	yes: (name) => `This machine will keep ${name}.`,
+	yes: (name) => `This machine will always keep ${name}.`,
 	no: (name) => `This machine will not keep ${name}.`,
 	auto: (name) => `This machine has no choice for ${name} any more.`,
 };
@@ -20,10 +21,24 @@ export function holderNames({ here, others }) {
 }
 
 /** The words beside the switch. They begin with this machine, because the switch is about no other one. */
-export function summary({ here, others }) {
-	if (others.length === 0)
-		return here ? 'only here' : 'nowhere';
-	return `${here ? 'here and' : 'not here;'} on ${listed(holderNames({ others }))}`;
+export function summary({ here, choice, others }) {
+	const held = choice === 'yes' ? 'always here' : 'here by default';
+
+	if (others.length > 0)
+		return `${here ? held : 'not here'}; on ${listed(holderNames({ others }))}`;
+	if (!here)
+		return 'nowhere';
+	return choice === 'yes' ? 'only here, by choice' : 'only here';
+}
+
+/** Whether @entry is left to other machines, and this one has nothing of it to pass on. */
+export function isElsewhere({ keep, storing }) {
+	return Boolean(keep) && !storing && !keep.here && !keep.waits && keep.others.length > 0;
+}
+
+/** Whether the copies of @entry cannot be counted, because all machines that keep it are offline. */
+export function isOutOfReach(entry) {
+	return isElsewhere(entry) && !entry.keep.others.some(({ up }) => up);
 }
 
 /** Says what holds up the handover of @entry if too few machines want it for its number of copies. Otherwise "". */
@@ -55,7 +70,7 @@ async function choose(keep, choice, remark) {
 /** Reads the entry again, because another machine may have given the folder up since it was shown. */
 async function switchOff(shownEntry, choice) {
 	const entry = (await entriesOf('', [shownEntry.name])).find(({ keep }) => keep) ?? shownEntry;
-	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'To free up its space after the handover, select the machines beside the switch.');
+	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'When the other machines have it, click "not here" in its row to free up the space.');
 
 	if (question(entry))
 		ask('Leave only one copy?', question(entry), 'Do not keep it here', giveUp);
@@ -64,23 +79,39 @@ async function switchOff(shownEntry, choice) {
 }
 
 function explanation({ here, choice, waits }) {
+	if (here && choice === 'auto')
+		return 'This machine keeps it only by default. With a number of copies, it can move to other machines. If you need it offline, always keep it here.';
 	if (here)
-		return waits ? 'This machine does not have all of it yet.' : 'With a complete copy, this machine needs no network for these files.';
+		return `You have chosen to always keep it here. ${waits ? 'This machine does not have all of it yet.' : 'It needs no network.'}`;
 	if (waits && choice === 'no')
 		return 'The copy on this machine stays until other machines have confirmed theirs.';
-	return 'This machine shows the files, and fetches what you open. To get the space of a former copy back, free it up in a browser on this machine.';
+	return 'This machine shows the files, and needs the network to open them.';
 }
 
-function openHolders(entry) {
+/** Whether a former copy still takes space, and whether this user can delete it. Without an answer, the dialog offers nothing. */
+async function formerCopy({ name, here, waits }) {
+	const garbage = here || waits ? null : await json('GET', 'web/files/garbage').catch(() => null);
+	const exists = Boolean(garbage?.earlier_states.includes(name));
+
+	return { exists, canDelete: exists && garbage.ends_records };
+}
+
+async function openHolders(entry) {
 	const { keep } = entry;
+	const former = await formerCopy(keep);
+	const closing = (text, kind, action) => button(text, kind, () => {
+		box.close();
+		return action();
+	});
 	const box = openDialog(`Machines that keep ${shown(keep.name)}`, [
 		element('ul', { class: 'names' }, holderNames(keep).map((name) => element('li', {}, name))),
 		element('p', {}, explanation(keep)),
-		element('div', { class: 'row edits' }, !keep.here && !keep.waits && button('Free up space …', '', askToCollect),
-			keep.choice !== 'auto' && button('Forget the choice of this machine', '', async () => {
-				box.close();
-				await (keep.here && !keep.by_default ? switchOff(entry, 'auto') : choose(keep, 'auto'));
-			}))]);
+		former.exists && element('p', {}, 'Its former copy still takes space here.',
+			!former.canDelete && ' To free that up, open this page at 127.0.0.1 on the machine itself, as the user who runs pinfs.'),
+		element('div', { class: 'row edits' }, former.canDelete && closing('Free up space …', '', askToCollect),
+			keep.choice !== 'yes' && closing('Always keep here', keep.here ? 'primary' : '', () => choose(keep, 'yes')),
+			keep.choice !== 'auto' && closing('Forget the choice of this machine', '',
+				() => keep.here && !keep.by_default ? switchOff(entry, 'auto') : choose(keep, 'auto')))]);
 }
 
 /** Returns the function that shows the switch and the holders of an entry in @cell. The buttons stay, so that they keep the focus. */
@@ -97,6 +128,7 @@ export function holderControls(cell, name) {
 		if (!entry.keep)
 			return;
 		toggle.setAttribute('aria-checked', entry.keep.here);
+		toggle.dataset.choice = entry.keep.choice;
 		update(holders, summary(entry.keep));
 	};
 }

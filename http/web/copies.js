@@ -33,7 +33,8 @@ export function openCopies({ name, replication: [min, max] = [], copies: [, want
 
 	field.disabled = all.checked;
 	const box = openDialog(`Copies of ${shown(name)}`, [
-		element('p', {}, 'Each copy is on a different machine. Machines without a copy still show the files, and fetch what you open.'),
+		element('p', {}, 'Each copy is on a different machine. Machines without a copy still show the files, and fetch what you open. '
+			+ 'With a number, any machine can lose its copy, unless "Always keep here" was chosen there.'),
 		element('form', { class: 'fields', submit: (event) => {
 			event.preventDefault();
 			act(submit, save);

@@ -1,6 +1,6 @@
 // One file or folder in the view "Files": its row, and what can be done with it.
 import { errorText } from './advice.js';
-import { holderControls } from './choices.js';
+import { holderControls, isElsewhere, isOutOfReach } from './choices.js';
 import { openCopies } from './copies.js';
 import { removeAll, rename, restoreAll } from './edits.js';
 import { openHistory } from './history.js';
@@ -17,11 +17,15 @@ const UNFULFILLED = { yes: ['wait', 'being fetched'], no: ['wait', 'handing over
 const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
 
 /** The colour and the words for an entry that lacks content. An incomplete one may only be waiting for an upload. */
-function lackOf({ missing, unavailable, incomplete, type }) {
+function lackOf(entry) {
+	const { missing, unavailable, incomplete, type } = entry;
+
 	if (missing)
 		return ['bad', 'missing'];
 	if (incomplete)
 		return ['wait', type === 'folder' ? 'lacks files' : 'incomplete'];
+	if (isOutOfReach(entry) || (unavailable && isElsewhere(entry)))
+		return ['', 'kept elsewhere'];
 	return unavailable ? ['wait', 'not here yet'] : undefined;
 }
 
@@ -35,6 +39,8 @@ export function storingState(entry) {
 
 /** "2 of 3" for a name directly in files/. @suffix follows the numbers. */
 export function copiesOf(entry, suffix = '') {
+	if (isOutOfReach(entry) && entry.copies?.[0] === 0)
+		return element('span', { title: 'The machines that keep it are offline, so their copies cannot be counted.' }, `? of ${entry.copies[1]}`, suffix);
 	return entry.copies && copies(entry) ? element('span', { class: entry.too_few && !entry.unstored ? 'bad' : null }, copies(entry), suffix) : '';
 }
 

@@ -26,7 +26,7 @@ const ACTIONS = {
 	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
 	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
 	keep: { name: 'Keep it on this machine', run: ({ facts }) => send('POST', route('choice', escaped(facts.name), { choice: 'yes' }), 'This machine will keep it.') },
-	collect: { name: 'Free up space', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'Kubo has deleted what is not pinned.') },
+	collect: { name: 'Free up space', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'This machine has deleted what it no longer keeps.') },
 };
 
 async function send(method, path, done) {
@@ -73,7 +73,7 @@ async function garbage() {
 	return [
 		last.length > 0 && element('div', { class: 'warning' }, `${count(last.length, 'removed folder')} can then no longer be brought back from this machine:`,
 			nameList(last)),
-		earlier.length > 0 && element('p', {}, `This machine also loses states in the history of ${listed(earlier.map(shown))}.`),
+		earlier.length > 0 && element('p', {}, `This machine loses its former copies or removed versions of ${listed(earlier.map(shown))}.`),
 		last.length + earlier.length === 0 && element('p', {}, 'No folder in "Files" loses anything.'),
 	];
 }
@@ -85,8 +85,8 @@ async function askFirst({ name, losses, run }, harm, problem) {
 
 /** Asks whether the Kubo of this peer shall collect its garbage. */
 export function askToCollect() {
-	return askFirst(ACTIONS.collect, ['deletes all content in the Kubo of this peer that is not pinned. '
-		+ 'Pins that were removed lately cannot be brought back then, unless another peer has their content']);
+	return askFirst(ACTIONS.collect, ['deletes from this machine all that it no longer keeps: folders that it has given up, what was removed, '
+		+ 'and any other IPFS content without a pin. What was removed is then lost for good, unless another machine still has it']);
 }
 
 function nodeOf(part, index) {

@@ -114,9 +114,10 @@ static int add_name(const struct store_txn *txn, const struct timeline *timeline
 											   : 0;
 }
 
-static int reply_garbage(struct job *job)
+static int reply_garbage(struct job *job, bool ends_records)
 {
-	json_t *reply = json_pack("{s[]s[]}", "last_states", "earlier_states");
+	json_t *reply =
+	    json_pack("{s[]s[]sb}", "last_states", "earlier_states", "ends_records", ends_records);
 	struct timeline timeline = { .n = 0 };
 	struct store_txn *txn;
 	int r = 0;
@@ -134,7 +135,17 @@ static int reply_garbage(struct job *job)
 	return r;
 }
 
+static int reply_garbage_to_owner(struct job *job)
+{
+	return reply_garbage(job, true);
+}
+
+static int reply_garbage_to_other(struct job *job)
+{
+	return reply_garbage(job, false);
+}
+
 void web_get_garbage(struct http_request *rq)
 {
-	job_start(rq, reply_garbage);
+	job_start(rq, http_may_end_records(rq) ? reply_garbage_to_owner : reply_garbage_to_other);
 }

@@ -311,5 +311,6 @@ void web_get_pin_copies(struct http_request *rq);
 void web_post_faults(struct http_request *rq);
 
 /* Handles GET /web/files/garbage: names the folders whose records a garbage collection of the owner
- * would end. Those in "last_states" are not in the pinset any more, unlike "earlier_states". */
+ * would end. Those in "last_states" are not in the pinset any more, unlike "earlier_states".
+ * "ends_records" says whether a collection of this client would end them. */
 void web_get_garbage(struct http_request *rq);

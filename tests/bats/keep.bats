@@ -27,12 +27,12 @@ choose() {
 	printf 'NO files/My Photos/\r\nyes docs\r\n' | iconv -t UTF-16 >"$K"
 	printf '%s\n' 'no "two\nlines"' >>"$K"
 	cp "$K" "$saved"
-	diff "$saved" <(printf '%s\n' 'no My Photos' 'yes docs' 'no "two\nlines"')
+	diff <(grep -v '^#' "$saved") <(printf '%s\n' 'no My Photos' 'yes docs' 'no "two\nlines"')
 	[ ! -s "$M/status/files" ]
 	grep -F 'My Photos' "$M/audit"
 
 	stage "auto forgets a choice"
-	sed 's/^[a-z]*/auto/' "$saved" >"$K"
+	sed -E 's/^(yes|no)/auto/' "$saved" >"$K"
 	[ ! -s "$K" ]
 
 	stage "a written choice survives a crash"
@@ -40,6 +40,21 @@ choose() {
 	pinfs_kill9 "$M"
 	pinfs_start "$M" "$C"
 	cmp "$saved" "$K"
+}
+
+@test "the choices for names that files/ lacks come last, after a comment" {
+	local comment='# files/ lacks these names. To forget one, write: auto NAME'
+	mkdir "$M/files/My Photos"
+	choose 'yes My Photos'
+	[ "$(<"$K")" = 'yes My Photos' ]
+	sync "$M/files/My Photos"
+	choose 'no my photos' 'no *'
+	diff "$K" <(printf '%s\n' 'yes My Photos' "$comment" 'no *' 'no my photos')
+	choose "$comment"
+	choose 'auto my photos' 'auto *'
+	mv "$M/files/My Photos" "$M/files/pictures"
+	wait_for 30 sh -c "sed '1,/^#/d' '$K' | grep -x 'yes My Photos'"
+	wait_for 30 test ! -s "$M/status/files"
 }
 
 @test "a write with an invalid line changes no choice, and why has the reason" {

@@ -185,8 +185,8 @@ counts_failures() {
 	unwanted=$(kubo_add "$text unwanted")
 	kubo_has "$unwanted"
 	echo 1 >"$M/ipfs/gc"
-	wait_for 15 fails kubo_has "$unwanted"
-	wait_for 10 jq -e . "$M/ipfs/gc.result"
+	wait_for 15 jq -e '.peer_map[].running | not' "$M/ipfs/gc.result"
+	fails kubo_has "$unwanted"
 }
 
 @test "a restore pins the content of the dump in Kubo and unpins everything else" {

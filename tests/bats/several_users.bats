@@ -166,6 +166,6 @@ kubo_says() {
 	local reader=(setpriv --reuid 70011 --regid 70011 --clear-groups)
 	user 70010 tee "$M/status/keep" <<<'yes docs'
 	refused "Permission denied" "${reader[@]}" tee "$M/status/keep" <<<'auto docs'
-	[ "$("${reader[@]}" cat "$M/status/keep")" = 'yes docs' ]
+	[ "$("${reader[@]}" grep -v '^#' "$M/status/keep")" = 'yes docs' ]
 	jq -se 'any(.uid == 70010 and .name == "docs")' "$M/audit"
 }

@@ -163,7 +163,7 @@ is_in_kubos() {
 	mv "$(mnt 1)/files/photos" "$(mnt 1)/files/pictures"
 	wait_for 30 grep -x 'no pictures' "$(mnt 2)/status/keep"
 	wait_for 30 has_copies 1 2/2 copy
-	[ "$(grep -v unused "$(mnt 2)/status/keep")" = 'no pictures' ]
+	[ "$(grep -v -e unused -e '^#' "$(mnt 2)/status/keep")" = 'no pictures' ]
 	has_factors 2 2 pictures
 	echo 1 pictures >"$(mnt 2)/status/copies"
 	wait_for 30 has_copies 2 1/1 pictures

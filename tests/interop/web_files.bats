@@ -154,7 +154,7 @@ browse() {
 	wait_for 30 grep -q '^1/1 .* documents' "$(mnt 1)/status/copies"
 	browse <<-EOF
 		open files
-		wait button here and on host2
+		wait button here by default; on host2
 		click switch Keep documents on this machine
 		wait documents stays here, because no other machine would keep it.
 		shots choice-refused
@@ -175,8 +175,14 @@ browse() {
 		shots choice-holders
 		click button Free up space
 		wait heading Free up space?
+		wait former copies or removed versions of <b>photos
 		shots choice-collect
-		press Escape Escape
+		click button Free up space
+		wait has deleted what it no longer keeps
+		click button not here; on host2
+		wait button Always keep here
+		gone button Free up space
+		press Escape
 		open overview
 		wait It keeps 1 of 2 folders.
 		wait has no second copy
@@ -186,10 +192,16 @@ browse() {
 		wait button not here; on host2
 		check document.documentElement.scrollWidth <= innerWidth
 		click switch Keep <b>photos on this machine
-		wait button here and on host2
-		click button here and on host2
+		wait button always here; on host2
+		click button always here; on host2
 		click button Forget the choice
 		poll test ! -s $(mnt 1)/status/keep
+		click button here by default; on host2
+		wait keeps it only by default
+		shots choice-default
+		click button Always keep here
+		wait button always here; on host2
+		run grep -x 'yes <b>photos' $(mnt 1)/status/keep
 	EOF
 
 	stage "a folder that nobody wants is a problem with a button"
@@ -202,5 +214,27 @@ browse() {
 		click button Keep it on this machine
 		gone No machine is meant to keep
 		run grep -x 'yes 50%' $(mnt 1)/status/keep
+	EOF
+
+	stage "another user is told who can free the space"
+	wait_for 60 fails grep photos "$(mnt 1)/status/files"
+	echo 'no <b>photos' >"$(mnt 1)/status/keep"
+	wait_for 60 fails grep photos "$(mnt 1)/status/files"
+	browse other <<-EOF
+		open files
+		click button not here; on host2
+		wait as the user who runs pinfs
+		gone button Free up space
+	EOF
+
+	stage "a folder that was given up does not look lost while its holders are offline"
+	rest 1 'ipfs/gc?local=true' -X POST
+	pinfs_stop "$(mnt 2)"
+	browse <<-EOF
+		open files
+		wait button not here; on host2 (offline)
+		wait kept elsewhere
+		wait ? of 1
+		shots choice-offline
 	EOF
 }

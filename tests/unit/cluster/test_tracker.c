@@ -585,6 +585,7 @@ TEST_WITH(garbage_collection_tells_what_went, fix_setup, fix_teardown)
 	fix_run(f);
 	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	assert_int_equal(-EBUSY, tracker_gc(f->t, NULL, NULL));
+	assert_gc_result_ends(f, "],\"running\":true}}}\n");
 	fix_settle(f, 0);
 	assert_gc_result_ends(f, "\"keys\":[{\"key\":\"bafkgone\"},"
 				 "{\"error\":\"one \\\"bad\\\" block\"}]}}}\n");

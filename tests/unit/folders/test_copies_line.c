@@ -95,6 +95,7 @@ TEST(a_choice_is_a_word_and_a_name)
 {
 	assert_choices("NO my  photos \r\n\n Yes\tfiles/docs/\nauto files",
 		       "no my  photos\nyes docs\nauto files\n");
+	assert_choices("# no a/b\nno #c # d\n #\n", "no #c # d\n");
 	assert_choices("no a\nno b\nyes a\n", "yes a\nno b\n");
 	assert_choices("no \"My Photos\"", "no My Photos\n");
 }

@@ -4,7 +4,7 @@ import { load } from './modules.mjs';
 
 Object.assign(globalThis, { location: { origin: 'http://peer', pathname: '/' }, setInterval() {} });
 
-const { holderNames, question, shortage, summary } = await load('choices.js');
+const { holderNames, isOutOfReach, question, shortage, summary } = await load('choices.js');
 const ALL = -1;
 const server = { name: 'server', up: true };
 const laptop = { name: 'laptop', up: false };
@@ -16,6 +16,14 @@ function folder(copies, others, spare = 0) {
 assert.deepEqual(holderNames({ here: true, others: [server, laptop] }), ['this machine', 'laptop (offline)', 'server']);
 assert.equal(summary({ here: false, others: [laptop] }), 'not here; on laptop (offline)');
 assert.equal(summary({ here: true, others: [] }), 'only here');
+assert.equal(summary({ here: true, choice: 'auto', others: [server] }), 'here by default; on server');
+assert.equal(summary({ here: true, choice: 'yes', others: [server] }), 'always here; on server');
+
+assert(isOutOfReach(folder(ALL, [laptop])));
+assert(!isOutOfReach(folder(ALL, [laptop, server])));
+assert(!isOutOfReach(folder(ALL, [])), 'A folder that nobody keeps is in danger.');
+assert(!isOutOfReach({ keep: { waits: true, others: [laptop] } }), 'The only copy may be here.');
+assert(!isOutOfReach({ keep: { here: true, others: [laptop] } }));
 
 assert.match(question(folder(ALL, [server])), /^Only server would keep 50%\./);
 assert.match(question(folder(2, [laptop])), /^Only laptop \(offline\) would/);
