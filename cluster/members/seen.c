@@ -190,8 +190,14 @@ void seen_tick(struct cluster *cluster)
 	buf_deinit(&update.news);
 }
 
+static void note_heard(void *arg, const struct metric *ping)
+{
+	if (!ping->stranger && !ping->noted)
+		*(int64_t *)arg = ping->received_ns / NS_PER_S;
+}
+
 /* Updates the start of each member's silence. After a crash, or with another store, a start can be
- * in the future. That silence begins anew. */
+ * in the future. That silence begins anew. When a contact ends, its exact time is noted too. */
 static void note_silences(struct cluster *cluster)
 {
 	const int64_t now_s = running_s(cluster);
@@ -199,15 +205,19 @@ static void note_silences(struct cluster *cluster)
 	struct peer_entry *all = peer_list(&cluster->seen->list, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		int64_t since_s = all[i].number;
+		int64_t since_s = all[i].number, heard_s = all[i].time_s;
 
 		if (seen_is_up(cluster, &all[i].peer))
 			since_s = 0;
 		else if (since_s <= 0 || since_s > now_s)
 			since_s = now_s;
-		cluster->seen->is_unsaved |= since_s != all[i].number;
+		if (cluster->closing || since_s != all[i].number)
+			monitor_find(cluster->monitor, MONITOR_PING, &all[i].peer, note_heard,
+				     &heard_s);
+		cluster->seen->is_unsaved |= since_s != all[i].number || heard_s != all[i].time_s;
 		pthread_mutex_lock(&cluster->lock);
 		all[i].number = since_s;
+		all[i].time_s = heard_s;
 		pthread_mutex_unlock(&cluster->lock);
 	}
 }

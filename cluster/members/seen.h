@@ -54,8 +54,8 @@ bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer);
 /* Returns whether @peer is a member of the raft cluster or, in crdt mode, is trusted. */
 bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer);
 
-/* Returns the Unix time of the last ping of @peer, or 0 if none is known. After a restart, it can
- * be up to an hour too early, and after a crash up to a day. */
+/* Returns the Unix time of the last ping of @peer, or 0 if none is known. If this peer has crashed
+ * while @peer was up, it can be up to a day too early. */
 int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer);
 
 /* ---- loop's thread ---- */

@@ -326,6 +326,41 @@ VERSIONS_TEST(members_are_the_trusted_peers_that_were_seen_within_30_days)
 	buf_deinit(&down);
 }
 
+/* Returns the time of the last ping of member 3, as a new start would find it. */
+static int64_t last_heard_after_restart(struct cluster *cluster)
+{
+	const struct peerid member = peer(3);
+
+	monitor_forget(cluster->monitor, &member);
+	seen_free(cluster);
+	assert_int_equal(0, seen_new(cluster));
+	return seen_last_s(cluster, &member);
+}
+
+VERSIONS_TEST(the_time_of_the_last_ping_is_saved_only_when_the_contact_ends)
+{
+	f->config.monitor_ping_interval_ms = 15000;
+	open_peer(f);
+	hear_clock(f, 3, 0);
+	seen_tick(f->cluster);
+	now_s += 100;
+	hear_clock(f, 3, 0);
+	seen_save(f->cluster);
+	assert_int_equal(now_s - 100, last_heard_after_restart(f->cluster));
+
+	hear_clock(f, 3, 0);
+	f->cluster->closing = true;
+	seen_tick(f->cluster);
+	f->cluster->closing = false;
+	assert_int_equal(now_s, last_heard_after_restart(f->cluster));
+
+	now_s += 100;
+	hear_clock(f, 3, 0);
+	now_s += 600; /* The member goes down. */
+	seen_save(f->cluster);
+	assert_int_equal(now_s - 600, last_heard_after_restart(f->cluster));
+}
+
 VERSIONS_TEST(versions_are_stamped_from_the_first_connection_of_a_member_on)
 {
 	const struct peerid member = peer(3), stranger = peer(4);
