@@ -22,6 +22,7 @@
 #include "types/name.h"
 #include "types/problem_text.h"
 #include "types/reach.h"
+#include "types/rpc_types.h"
 #include "util/container.h"
 #include "util/path.h"
 #include "util/quote.h"
@@ -131,28 +132,49 @@ static size_t count_folders(struct store *store)
 	return n;
 }
 
+/* Both numbers include this peer. */
+struct machine_count {
+	const struct peerid *self;
+	size_t met;      /* the members that this peer has heard or reached */
+	size_t reported; /* the most members that a trusted one has listed in its ID */
+};
+
 static bool count_member(void *arg, const struct member *member)
 {
-	*(size_t *)arg += member->present || (member->connected && member->trusted);
+	struct machine_count *count = arg;
+	struct bump bump = { .left = RPC_ID_MEMORY_MAX };
+	struct rpc_id id;
+	size_t n = 1;
+
+	if (!member->present && !(member->connected && member->trusted))
+		return true;
+	count->met++;
+	if (member->trusted && member->id_len > 0 &&
+	    rpc_id_decode(member->id, member->id_len, &bump, &id, NULL) == 0)
+		for (size_t i = 0; i < id.n_cluster_peers; i++)
+			n += !peerid_equal(&id.cluster_peers[i], count->self);
+	bump_free_all(bump.chunks);
+	if (n > count->reported)
+		count->reported = n;
 	return true;
 }
 
+/* A member behind a relay is reached only seconds after the join, but the others list it. */
 static size_t count_machines(struct cluster *cluster)
 {
-	size_t n = 1;
+	struct machine_count count = { .self = &cluster_options(cluster)->self, .met = 1 };
 
-	cluster_each_member(cluster, count_member, &n);
-	return n;
+	cluster_each_member(cluster, count_member, &count);
+	return count.met > count.reported ? count.met : count.reported;
 }
 
 static bool has_joined(const struct welcome *welcome)
 {
 	struct cluster *cluster = welcome->opt.cluster;
 
-	return count_machines(cluster) > 1 && cluster_complete(cluster, NULL) == 0 &&
-	       cluster_caught_up(cluster) && !welcome->opt.brought->is_pending &&
-	       newcomer_state(cluster) != NEWCOMER_ALONE &&
-	       !newcomer_is_joining(newcomer_state(cluster));
+	return cluster_complete(cluster, NULL) == 0 && cluster_caught_up(cluster) &&
+	       !welcome->opt.brought->is_pending && newcomer_state(cluster) != NEWCOMER_ALONE &&
+	       !newcomer_is_joining(newcomer_state(cluster)) && count_machines(cluster) > 1;
 }
 
 /* Prints each line of @text that was not printed before. */

@@ -148,12 +148,14 @@ lead_from_behind_nat() {
 
 @test "the invitation of a peer behind NAT leads to the member that can be reached" {
 	local word
+	ours_init 3 '.cluster.monitor_ping_interval = "60s"' # The new machine hears no ping of it while it joins.
 	start_all 3
 	wait_for 10 jq -e '.cluster_peers_addresses | length > 0' "$(mnt 3)/peers/self"
 	word=$(sed -n 's/.*--join //p' "$(mnt 3)/peers/invite")
 	ours_start 4 --join "$word"
 	grep -F "Reached host1 at $(host_ip 1)" "$(mnt 4).log"
 	wait_for 20 grep -F "Joined: " "$(mnt 4).log"
+	grep -F "Joined: 3 machines" "$(mnt 4).log"
 	wait_for 20 is_via 4 3 1
 
 	stage "a failure names both addresses"
