@@ -56,8 +56,11 @@ struct tally {
 	struct cid_set is_folder;        /* the same CIDs */
 	struct cid_set unshared;         /* versions of this peer that no other one has fetched */
 	json_int_t other_pins;
-	struct group single;      /* the folders that have no second copy */
-	struct group uncounted;   /* those whose second copy can only be on a silent machine */
+	struct group single; /* the folders that have no second copy */
+	/* Those that a machine has given up, and that no second one keeps. They are not in @single,
+	 * because a copy that awaits its handover is not counted, but still exists. */
+	struct group given_up;
+	struct group uncounted; /* the folders whose second copy can only be on a silent machine */
 	struct machine *machines; /* This peer is the first. */
 	size_t n_machines;
 };
@@ -138,16 +141,19 @@ static void group_add(struct group *group, const struct pin *pin, bool is_folder
 static int count_pin(struct tally *tally, const struct pin_row *row, bool is_folder)
 {
 	const struct pin *pin = &tally->pin;
-	unsigned copies = 0, silent = 0;
+	unsigned holders = 0, copies = 0, silent = 0;
+	bool is_given_up = false;
 
 	for (size_t i = 0; i < tally->n_machines; i++) {
 		struct machine *machine = &tally->machines[i];
+		const enum choice choice = choices_of_pin(tally->job->cluster, &machine->id, pin);
 		struct rpc_copy progress;
 		int r;
 
-		if (!choice_holds(choices_of_pin(tally->job->cluster, &machine->id, pin),
-				  machine->standing, pin, &machine->id))
+		is_given_up |= choice == CHOICE_NO;
+		if (!choice_holds(choice, machine->standing, pin, &machine->id))
 			continue;
+		holders++;
 		machine->wanted++;
 		r = cluster_copy_on(tally->job->cluster, tally->txn, row, pin, tally->replies,
 				    &machine->id, &progress);
@@ -167,7 +173,9 @@ static int count_pin(struct tally *tally, const struct pin_row *row, bool is_fol
 			machine->bytes_left += progress.bytes_left;
 		}
 	}
-	if (is_folder && copies < 2) {
+	if (is_folder && is_given_up && holders < 2 && !cid_set_has(&tally->unshared, &pin->cid)) {
+		group_add(&tally->given_up, pin, true);
+	} else if (is_folder && copies < 2) {
 		const bool is_single =
 		    copies + silent < 2 || cid_set_has(&tally->unshared, &pin->cid);
 
@@ -287,6 +295,7 @@ static void tally_deinit(struct tally *tally)
 		json_decref(tally->machines[i].lacking.names);
 	free(tally->machines);
 	json_decref(tally->single.names);
+	json_decref(tally->given_up.names);
 	json_decref(tally->uncounted.names);
 	cid_set_deinit(&tally->unshared);
 	cid_set_deinit(&tally->is_folder);
@@ -323,9 +332,10 @@ static int reply_machines(struct job *job)
 		goto out;
 	r = job_reply_value(
 	    job,
-	    json_pack("{sI,sI,so,so,so,so}", "folders", (json_int_t)tally.is_folder.n, "other_pins",
-		      tally.other_pins, "unstored", shown_lines((const char *)unstored.data),
-		      "single", group_json(&tally.single), "uncounted",
+	    json_pack("{sI,sI,so,so,so,so,so}", "folders", (json_int_t)tally.is_folder.n,
+		      "other_pins", tally.other_pins, "unstored",
+		      shown_lines((const char *)unstored.data), "single", group_json(&tally.single),
+		      "given_up", group_json(&tally.given_up), "uncounted",
 		      group_json(&tally.uncounted), "machines", machines_json(&tally)));
 out:
 	tally_deinit(&tally);

@@ -33,7 +33,7 @@ export function problemsOf(state, peers, pins) {
 }
 
 /** Returns the kind of the answer about the content, and its words. */
-function safety({ folders, other_pins: others, unstored, single, uncounted }, peers, pins) {
+function safety({ folders, other_pins: others, unstored, single, given_up: givenUp, uncounted }, peers, pins) {
 	const self = nameOf(peers.find((peer) => peer.self));
 
 	if (unstored.length > 0)
@@ -42,6 +42,8 @@ function safety({ folders, other_pins: others, unstored, single, uncounted }, pe
 		return ['wait', `Your files are stored, but only on ${self}`];
 	if (single.count > 0)
 		return ['wait', `The present state of ${listed(single.names, single.count)} has no second copy`];
+	if (givenUp.count > 0)
+		return ['wait', `No second machine keeps ${listed(givenUp.names, givenUp.count)}`];
 	if (uncounted.count > 0)
 		return ['calm', 'Your files are stored, but not all copies can be counted at the moment'];
 	if (others > 0 && pins.too_few > 0)

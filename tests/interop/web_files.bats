@@ -185,7 +185,7 @@ browse() {
 		press Escape
 		open overview
 		wait It keeps 1 of 2 folders.
-		wait has no second copy
+		wait No second machine keeps
 		shots choice-overview
 		open files
 		screen 360x640

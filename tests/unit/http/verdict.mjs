@@ -11,7 +11,7 @@ function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}
 	const peers = [{ id: 'a', name: 'nas', self: true, up: true, error: '' }, { id: 'b', name: 'laptop', up: true, error: '', ...laptop }];
 	const all = { pin_error: 0, too_few: 0, ...pins };
 	const machines = { a: complete, b: report && { ...complete, ...report } };
-	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
+	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, given_up: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
 	const { kind, text } = verdict(problemsOf({ reports: kinds.map((name) => ({ kind: name, facts: { cid: 'a' } })) }, peers, all), peers, counts, all);
 
 	return `${kind}: ${text}`;
@@ -30,6 +30,7 @@ for (const [facts, expected] of [
 	[{ report: { lacking: { count: 1 } } }, 'good: Your files are safe; laptop is catching up.'],
 	[{ unstored: ['photos: being stored'] }, 'wait: Some changes on nas are not stored yet.'],
 	[{ tally: { single: { count: 5, names: ['a', 'b', 'c'] } } }, 'wait: The present state of a, b, c and 2 more has no second copy.'],
+	[{ tally: { given_up: { count: 1, names: ['a'] } } }, 'wait: No second machine keeps a.'],
 	[{ tally: { folders: 0, other_pins: 9 } }, 'good: Every pin has its copies, and every machine is up to date.'],
 	[{ tally: { other_pins: 9 }, pins: { too_few: 2 } }, 'wait: 2 pins have too few copies at the moment.'],
 	[{ pins: { pin_error: 3 }, kinds: ['pins_failed'] }, 'bad: 1 problem needs your attention.'],
