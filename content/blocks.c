@@ -366,6 +366,48 @@ void block_read_ahead(struct content *content, const struct cid *cid)
 
 /* ---- blocks for tasks ---- */
 
+/* Finds the arguments of name_find for the pin in which the task works. Returns false if files/ no
+ * longer shows the task's node. */
+static bool find_pin_name(const struct content_task *task, const char **ret_versions,
+			  const char **ret_name)
+{
+	const struct nodes *nodes = &task->content->overlay.nodes;
+	const char *top = task->name, *below = "";
+	bool is_shown = task->node == CONTENT_ROOT;
+
+	for (const struct node *node = node_find(nodes, task->node);
+	     node && node->number != CONTENT_ROOT; node = node_find(nodes, node->parent)) {
+		below = top;
+		top = node->name;
+		is_shown = node->parent == CONTENT_ROOT;
+	}
+	if (!is_shown)
+		return false;
+	*ret_versions = name_has_versions(task->content, top) ? top : NULL;
+	*ret_name = *ret_versions ? below : top;
+	return true;
+}
+
+/* Sets task->error for the block @cid, which no node has sent in time. Returns -ETIMEDOUT. */
+static int explain_timeout(struct content_task *task, const struct cid *cid)
+{
+	const struct content_cluster *cluster = &task->content->cluster;
+	const char *versions, *name;
+	char advice[NAME_MAX + 80] = "";
+	struct named_pin pin;
+
+	if (cluster->is_remote && find_pin_name(task, &versions, &name) &&
+	    name_find(task->content, versions, name, &pin) == 0 &&
+	    cluster->is_remote(cluster->arg, &pin.cid))
+		snprintf(advice, sizeof(advice),
+			 ". This machine does not keep %s, and needs a connection to a machine "
+			 "that does",
+			 versions ? "this version" : name);
+	return err_set(&task->error, -ETIMEDOUT,
+		       "no reachable IPFS node has the block %.100s, or all are too slow%s",
+		       cid_text(cid).s, advice);
+}
+
 /* Sets task->error to the reason why @block is unavailable, and returns its code. */
 static int explain(struct content_task *task, const struct block *block, const struct cid *cid)
 {
@@ -388,9 +430,7 @@ static int explain(struct content_task *task, const struct block *block, const s
 	    (is_late || block->status == -ENOENT) && kubo_damage_find(cid, &task->error) < 0)
 		return task->error.code;
 	if (is_late)
-		return err_set(&task->error, -ETIMEDOUT,
-			       "no reachable IPFS node has the block %.100s, or all are too slow",
-			       cid_text(cid).s);
+		return explain_timeout(task, cid);
 	if (block->status == -ENOENT)
 		return err_set(&task->error, -ENODATA, "Kubo is offline and lacks the block %.100s",
 			       cid_text(cid).s);
@@ -440,27 +480,14 @@ static bool is_small_loss(const struct content_task *task, const struct cid *cid
  */
 static void report_if_bad(struct content_task *task, struct block *block, const struct cid *cid)
 {
-	const struct nodes *nodes = &task->content->overlay.nodes;
-	const char *top = task->name, *below = "";
-	bool is_shown = task->node == CONTENT_ROOT;
+	const char *versions, *name;
 
 	if (block->is_reported || !task->content->kubo ||
 	    !(is_stalled(task, block) || (block->state == BLOCK_FAILED && block->status == -EIO)))
 		return;
 	block->is_reported = true;
-	/* Find the top-level name, and the name below it. */
-	for (const struct node *node = node_find(nodes, task->node);
-	     node && node->number != CONTENT_ROOT; node = node_find(nodes, node->parent)) {
-		below = top;
-		top = node->name;
-		is_shown = node->parent == CONTENT_ROOT;
-	}
-	if (!is_shown)
-		return;
-	if (name_has_versions(task->content, top))
-		name_report_damage(task->content, top, below, cid);
-	else
-		name_report_damage(task->content, NULL, top, cid);
+	if (find_pin_name(task, &versions, &name))
+		name_report_damage(task->content, versions, name, cid);
 }
 
 static bool is_overdue(const struct block *block, int64_t wait_ms)

@@ -42,6 +42,9 @@ struct lease_notice;
 #define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
 #define CONTENT_NODE_BITS 56 /* Node numbers fit into this many bits. */
 
+/* What users are told about changes in a folder of which this peer is no holder. */
+#define CONTENT_AWAITS_HOLDER "the changes wait here for a machine that keeps the folder"
+
 /* The callbacks through which content/ uses the cluster. folders/callbacks.c implements them. */
 struct content_cluster {
 	/* ---- callbacks that block, which only worker threads call ---- */
@@ -143,6 +146,9 @@ struct content_cluster {
 	/* Returns whether a holder is known to store all blocks of the version @cid. If not, it
 	 * asks the holders in the background, so that a later call can return true. */
 	bool (*is_known_safe)(void *arg, const struct cid *cid);
+	/* Returns whether @cid is a pin of which this peer is no holder. The callback may be NULL.
+	 */
+	bool (*is_remote)(void *arg, const struct cid *cid);
 	/* Returns whether the peer @member is online. */
 	bool (*is_up)(void *arg, const struct peerid *member);
 	/* Returns whether new versions are to get stamps, the metadata that merging needs. */

@@ -198,7 +198,9 @@ static int add_left_out(const struct overlay *overlay, const struct change *chan
 static int add_cause(struct content *content, const struct change *change, struct buf *line)
 {
 	const struct content_cluster *cluster = &content->cluster;
+	const size_t len = line->len;
 	struct name_state state;
+	int r;
 
 	if (!cluster->explain_wait || change_is_safe(change) || change->status < 0)
 		return 0;
@@ -207,7 +209,11 @@ static int add_cause(struct content *content, const struct change *change, struc
 	if (!name_state_find(content->overlay.log.map, change->name, &state) ||
 	    !cid_defined(&state.version))
 		return 0;
-	return cluster->explain_wait(cluster->arg, &state.version, line);
+	r = cluster->explain_wait(cluster->arg, &state.version, line);
+	if (r == 0 && line->len == len && cluster->is_remote &&
+	    cluster->is_remote(cluster->arg, &state.version))
+		r = buf_str(line, "; " CONTENT_AWAITS_HOLDER);
+	return r;
 }
 
 /* Appends the line of @change to @out, if there is something to report. */

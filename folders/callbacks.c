@@ -8,6 +8,7 @@
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/members/choices.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
@@ -339,6 +340,25 @@ static bool is_known_safe(void *arg, const struct cid *cid)
 	return tracker_of(arg) && safe_is_known(arg, cid);
 }
 
+static bool is_remote(void *arg, const struct cid *cid)
+{
+	const struct cluster *cluster = cluster_of(arg);
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin found;
+	bool ret;
+
+	if (!tracker_of(arg) || store_read(cluster->opt.store, &txn) < 0)
+		return false;
+	pin_init(&found);
+	ret = pinset_find(txn, cid, &row) == 0 && pinset_decode(&row, &found, NULL) == 0 &&
+	      found.type == PIN_TYPE_DATA &&
+	      !cluster_is_holder(cluster, &found, &cluster->opt.self);
+	pin_deinit(&found);
+	store_read_end(txn);
+	return ret;
+}
+
 static bool is_up(void *arg, const struct peerid *member)
 {
 	return seen_is_up(cluster_of(arg), member);
@@ -388,6 +408,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .holder_space = holder_space,
 					 .explain_wait = explain_wait,
 					 .is_known_safe = is_known_safe,
+					 .is_remote = is_remote,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
 					 .is_paused = is_paused,

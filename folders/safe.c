@@ -12,6 +12,7 @@
 #include "cluster/rpc/replies.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
+#include "content/content.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
 #include "folders/waits.h"
@@ -159,6 +160,9 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 	if (replies && !*reason && copies.by_state[COPY_ABSENT] > 0 &&
 	    copies.by_state[COPY_COMING] == 0)
 		return NOT_RECEIVED;
+	if (*reason &&
+	    statuses == 1u << STATUS_CLUSTER_ERROR) /* Only other holders give that status. */
+		return err_set(e, -EIO, CONTENT_AWAITS_HOLDER "; %s", reason);
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }
 

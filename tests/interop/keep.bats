@@ -87,6 +87,25 @@ frees_photos() {
 	wait_for 30 has_copies 1 2/2 photos
 }
 
+@test "an offline machine says that a folder needs a machine that keeps it" {
+	local waits='the changes wait here for a machine that keeps the folder'
+	start_both "$PINFS"
+	choose 2 no photos
+	change 1 photos film:unread
+	echo 1 photos >"$(mnt 1)/status/copies"
+	wait_for 30 has_copies 2 1/1 photos
+	rest 2 web/machines | jq -e '.single.count == 0 and .given_up.names == ["photos"]'
+	change 2 photos note:home
+	host_unplug 2
+	echo trip >"$(files 2)/photos/diary"
+	wait_for 60 grep "^photos: stored, .*; $waits" "$(mnt 2)/status/files"
+	refused "timed out" cat "$(files 2)/photos/film"
+	grep 'too slow. This machine does not keep photos, and needs a connection' "$(mnt 2)/why"
+	grep "^photos: .*$waits" "$(mnt 2)/status/files"
+	host_plug 2
+	wait_for 60 grep -x trip "$(files 1)/photos/diary"
+}
+
 @test "yes lets a machine with fuse.on_demand work on a folder offline" {
 	start_both "$PINFS" '.fuse.on_demand = true'
 	change 1 docs letter:home
