@@ -418,6 +418,25 @@ static bool has_changed(const struct cluster *cluster)
 	return false;
 }
 
+/* Kubo's connection to a member normally has the same local address as ours. It is closed only if
+ * the member sends reports, because other members do not dial again. */
+void links_check_network(struct cluster *cluster)
+{
+	const enum host_change change =
+	    cluster->host ? host_check_network(cluster->host) : HOST_UNCHANGED;
+
+	if (change == HOST_UNCHANGED)
+		return;
+	pace_note_work(cluster->opt.pace);
+	list_each_entry (struct member_link, link, &cluster->links->all, item) {
+		note_news(link);
+		link->is_doubted = link->is_connected;
+		if (change == HOST_MOVED && link->is_connected && link->report.is_given &&
+		    !host_is_connected(cluster->host, &link->peer))
+			link->is_stalled = true;
+	}
+}
+
 void links_tick(struct cluster *cluster)
 {
 	struct links *links = cluster->links;

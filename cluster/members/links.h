@@ -23,6 +23,10 @@ int links_new(struct cluster *cluster);
  * connections have changed. Called each second. */
 void links_tick(struct cluster *cluster);
 
+/* Renews the connections of the peer and of its Kubo if the machine has changed its network, or has
+ * slept. Called each second, before links_tick. */
+void links_check_network(struct cluster *cluster);
+
 /* Frees cluster.links, which may be NULL. */
 void links_free(struct cluster *cluster);
 

@@ -104,8 +104,12 @@ static void conn_abandon(struct conn *conn)
 /* Starts the upgrade of a connected socket. */
 static int start_upgrade(struct conn *conn, struct err *e)
 {
-	int r = layers_start(conn, e);
+	int len = sizeof(conn->local);
+	int r = uv_tcp_getsockname(&conn->tcp, (struct sockaddr *)&conn->local, &len);
 
+	if (r < 0)
+		return err_sys(e, r, "reading the address of the socket");
+	r = layers_start(conn, e);
 	if (r < 0)
 		return r;
 	uv_tcp_nodelay(&conn->tcp, 1);
@@ -167,9 +171,6 @@ int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct co
 	r = uv_accept(listener, (uv_stream_t *)&conn->tcp);
 	if (r == 0)
 		r = uv_tcp_getpeername(&conn->tcp, (struct sockaddr *)&conn->remote, &len);
-	len = sizeof(conn->local);
-	if (r == 0)
-		r = uv_tcp_getsockname(&conn->tcp, (struct sockaddr *)&conn->local, &len);
 	r = r < 0 ? err_sys(e, r, "accepting a connection") : start_upgrade(conn, e);
 	if (r < 0) {
 		conn_abandon(conn);

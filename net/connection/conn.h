@@ -123,8 +123,7 @@ const struct peerid *conn_peer(const struct conn *conn);
 /* Returns the remote address of the socket. */
 const struct sockaddr *conn_remote(const struct conn *conn);
 
-/* Returns the local address of an accepted connection. For a dialled connection, the returned
- * structure is all zeros. */
+/* Returns the local address of the socket. It is all zeros until the socket is connected. */
 const struct sockaddr *conn_local(const struct conn *conn);
 
 /* Returns the current number of streams, whichever side has opened them. */

@@ -378,6 +378,7 @@ static void on_timer_closed(uv_handle_t *handle)
 	while (!list_empty(&host->peers))
 		peer_free_if_unused(host, container_of(host->peers.next, struct peer, item));
 	addrbook_free(host->book);
+	uv_free_interface_addresses(host->place.faces, host->place.n_faces);
 	free(host);
 	if (closed)
 		closed(arg);

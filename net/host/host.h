@@ -157,8 +157,9 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
 int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
- * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are not closed when
- * the host has too many (host_options.high_water), and its addresses do not expire.
+ * jittered backoff that doubles from 5 s to a limit between 10 s and 5 minutes (host_peer.c). The
+ * peer's connections are not closed when the host has too many (host_options.high_water), and its
+ * addresses do not expire.
  *
  * If HOST_KEPT_MAX peers are already kept, the host makes room for @peer: among the kept peers that
  * are not connected, it stops keeping the one that it has known for the shortest time. In a flood
@@ -170,6 +171,17 @@ void host_keep(struct host *host, const struct peerid *peer);
  * peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is already kept and the
  * host is waiting to redial it, the host cuts that wait short and resets the backoff. */
 void host_keep_mutual(struct host *host, const struct peerid *peer);
+
+enum host_change {
+	HOST_UNCHANGED,
+	HOST_CHANGED, /* The machine has other addresses, or has slept. */
+	HOST_MOVED,   /* In addition, a connection has lost its local address. */
+};
+
+/* Finds out what has happened to the machine since the last call. After a change, the host closes
+ * the connections whose local address is gone, checks the others, resets the backoffs, and
+ * announces its addresses. The owners of closed streams get callbacks during the call. */
+enum host_change host_check_network(struct host *host);
 
 /* Returns true if a connection to @peer is open, even if the peer has not reported its protocols
  * yet. */

@@ -261,6 +261,9 @@ void dial_lost(struct dial *dial, const struct link *link, const struct err *why
 		free_dial_if_done(dial);
 		return;
 	}
+	if (conn_bytes_in(link->conn) > 0 && why->code != -ETIMEDOUT &&
+	    !roam_is_same_ip(conn_remote(link->conn), conn_local(link->conn)))
+		dial->peer->was_refused = true;
 	add_target_error(dial, conn_remote(link->conn), why);
 	host_dial_step(dial, host_now(dial->host));
 }
@@ -268,8 +271,10 @@ void dial_lost(struct dial *dial, const struct link *link, const struct err *why
 void dial_won(struct dial *dial)
 {
 	dial->n_links--;
-	if (dial->peer)
+	if (dial->peer) {
+		dial->peer->was_reached = true;
 		detach_dial(dial);
+	}
 	free_dial_if_done(dial);
 }
 
@@ -324,6 +329,7 @@ void dial_start(struct host *host, struct peer *peer)
 	dial->host = host;
 	dial->peer = peer;
 	peer->dial = dial;
+	peer->was_refused = false;
 	list_add_tail(&host->dials, &dial->item);
 	dial->waiting = host->n_dials++ >= HOST_DIALS_MAX;
 	if (!dial->waiting)

@@ -4,6 +4,7 @@
  * host_dial.c dials, and host_listen.c accepts connections and collects the local addresses.
  * host_identify.c and host_ping.c serve the host's own protocols, and host_session.c sends pings.
  * host_circuit.c adds connections through a relay, and closes them when there is a better one.
+ * host_roam.c reacts when the machine changes its network.
  *
  * "Identify" is the libp2p protocol by which a peer reports its protocols and addresses: on
  * request, or unasked after a change ("identify push"). A "watch" is a set of callbacks with which
@@ -133,8 +134,10 @@ struct peer {
 
 	bool kept; /* True if the peer is redialled whenever it is not connected (host_keep). */
 	/* While a kept or relayed peer has no direct connection, @next_dial is the time of the next
-	 * dial, and @backoff is the delay in ms after the next failure. */
+	 * dial, and @backoff is the longest delay in ms after the next failure. */
 	uint64_t next_dial, backoff;
+	bool was_reached;    /* A dial of the peer has succeeded at some time. */
+	bool was_refused;    /* In the last dial, a handshake with another machine has failed. */
 	struct dial *dial;   /* The dial in progress, or NULL. */
 	struct list waiters; /* The host_connect calls that wait for this peer. */
 	bool held;           /* Prevents the peer from being freed while watches are called. */
@@ -146,6 +149,14 @@ struct listener {
 	/* The listen address, with the port that was actually bound. */
 	struct sockaddr_storage at;
 	bool again; /* True if accepting a connection has failed and must be retried. */
+};
+
+/* The state of the machine at the last host_check_network. */
+struct host_place {
+	bool is_known;
+	uv_interface_address_t *faces;
+	int n_faces;
+	int64_t slept_ms; /* The machine has been suspended for so long since its boot. */
 };
 
 struct host {
@@ -175,6 +186,8 @@ struct host {
 	size_t n_dials, n_lookups;
 	struct flood flood;
 	struct session session;
+	struct host_place place;
+	struct rate resets; /* Limits how often a change of @place resets the backoffs. */
 	uv_timer_t timer;
 	/* @wake_at is the time at which the timer fires, or UINT64_MAX if the timer is not set.
 	 * @look_at is the time of the next periodic check (HOST_CHECK_MS). */
@@ -338,6 +351,11 @@ void announce_address_of(const struct sockaddr *address, struct multiaddr *ret);
 
 /* Recomputes the addresses that the host announces. Returns true if they have changed. */
 bool announce_update(struct host *host);
+
+/* ---- host_roam.c ---- */
+
+/* Returns true if two socket addresses have the same IP address. */
+bool roam_is_same_ip(const struct sockaddr *a, const struct sockaddr *b);
 
 /* ---- host_identify.c ---- */
 

@@ -29,15 +29,9 @@ static size_t count_from(const struct host *host, const struct flood_key *from)
 /* Other peers on this machine are not limited, whichever of its addresses they dial. */
 static struct flood_key key_of(const struct conn *conn)
 {
-	struct multiaddr from, here;
-	uint8_t from_ip[16], here_ip[16];
 	struct flood_key key;
-	size_t n;
 
-	announce_address_of(conn_remote(conn), &from);
-	announce_address_of(conn_local(conn), &here);
-	n = multiaddr_ip(&from, from_ip);
-	if (n > 0 && n == multiaddr_ip(&here, here_ip) && memcmp(from_ip, here_ip, n) == 0)
+	if (roam_is_same_ip(conn_remote(conn), conn_local(conn)))
 		return (struct flood_key){ 0 };
 	flood_key(conn_remote(conn), &key);
 	return key;

@@ -16,6 +16,11 @@
 
 #include "net/host/host_internal.h"
 
+/* These times limit the pause between two dials of a missing peer (longest_pause). */
+#define PAUSE_URGENT_MS 10000
+#define PAUSE_USUAL_MS 30000
+#define PAUSE_PER_PEER_MS 2500
+
 /* A caller of host_connect. */
 struct waiter {
 	struct list item; /* in peer->waiters; once its callback is due, in host->told */
@@ -179,13 +184,41 @@ bool peer_needs_dial(const struct peer *peer)
 	return (peer->kept || peer_link(peer)) && !peer->dial && !peer_direct_link(peer);
 }
 
+/*
+ * A missing peer may be unable to dial this host, so the pause decides when the two meet again. It
+ * grows with the number of missing peers, which bounds the rate of dials. Peers that were reached
+ * are counted apart, so that a peerstore full of dead entries does not delay them.
+ *
+ * A failed handshake counts against the flood limit that all machines behind our router share, so
+ * it gets the whole backoff. So does a relayed peer, for which nobody waits.
+ */
+static uint64_t longest_pause(const struct host *host, const struct peer *peer)
+{
+	uint64_t shared_ms = 0, least_ms = PAUSE_URGENT_MS;
+
+	if (peer->was_refused || peer_link(peer))
+		return host->backoff_most_ms;
+	list_each_entry (const struct peer, other, &host->peers, item) {
+		if (other->kept && other->up && !peer->was_reached)
+			least_ms = PAUSE_USUAL_MS;
+		if (other->kept && !other->up && other->was_reached == peer->was_reached)
+			shared_ms += PAUSE_PER_PEER_MS;
+	}
+	return shared_ms > least_ms ? shared_ms : least_ms;
+}
+
 void peer_schedule_dial(struct host *host, struct peer *peer)
 {
+	uint64_t pause_ms;
+
 	if (!peer_needs_dial(peer) || host->closing)
 		return;
+	pause_ms = longest_pause(host, peer);
+	if (pause_ms > peer->backoff)
+		pause_ms = peer->backoff;
 	/* 75% to 125% of the delay, so that peers that failed together are not dialled together */
-	peer->next_dial = host_now(host) + peer->backoff * 3 / 4 +
-			  randombytes_uniform((uint32_t)(peer->backoff / 2) + 1);
+	peer->next_dial =
+	    host_now(host) + pause_ms * 3 / 4 + randombytes_uniform((uint32_t)(pause_ms / 2) + 1);
 	peer->backoff =
 	    peer->backoff * 2 < host->backoff_most_ms ? peer->backoff * 2 : host->backoff_most_ms;
 	host_wake(host, peer->next_dial);

@@ -5,7 +5,7 @@ foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'holes_review', 'journa
                   'kubo_local_listener', 'no_copies_keep', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
-                  'process_return_memory', 'salvage_version', 'store_copy_update', 'store_verify',
+                  'process_return_memory', 'salvage_version', 'store_copy_update', 'store_verify', 'uv_interface_addresses',
                   'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach

@@ -10,6 +10,7 @@
 
 #define CONNECT_TIME (20 * SECOND)
 #define FAILOVER_TIME (70 * SECOND) /* A keepalive must first find the silent connection. */
+#define RETURN_TIME (30 * SECOND)
 #define ELECTIONS_MAX 20
 
 static void set_up_laptops(enum role server)
@@ -91,12 +92,61 @@ static void a_second_relay_takes_over_when_the_first_falls_silent_in_a_transfer(
 	lose_the_relay(cut_power, FAILOVER_TIME);
 }
 
+/* The time includes the circuit, the tunnel and the content. */
+static void expect_quick_return(void)
+{
+	const int64_t began = time_running();
+
+	expect_transfer(10 * MINUTE, "trip/film.mp4");
+	if (time_running() - began > RETURN_TIME)
+		wrong("the file has needed %s", duration_text(time_running() - began).s);
+	expect_green();
+}
+
 static void a_laptop_that_moves_connects_again(void)
 {
 	connect_laptops();
 	move_machine(carol, 3);
-	expect_transfer(FAILOVER_TIME, "trip/film.mp4");
-	expect_green();
+	expect_quick_return();
+}
+
+static void a_laptop_that_was_offline_syncs_soon_in_another_network(void)
+{
+	set_kubo_port(alice, false);
+	connect_laptops();
+	unplug(carol);
+	wait_for(7 * MINUTE);
+	move_machine(carol, 3);
+	plug_in(carol);
+	expect_quick_return();
+}
+
+static void laptops_sync_soon_after_their_server_returns(void)
+{
+	set_kubo_port(alice, false);
+	connect_laptops();
+	cut_power(alice);
+	wait_for(7 * MINUTE);
+	start(alice);
+	expect_quick_return();
+}
+
+static void raft_laptops_sync_soon_after_their_server_returns(void)
+{
+	peers_use_raft();
+	laptops_sync_soon_after_their_server_returns();
+}
+
+static void laptops_that_have_each_other_still_seek_their_server(void)
+{
+	set_kubo_port(alice, false);
+	connect_laptops();
+	move_machine(carol, network_router_of(bob));
+	expect_routes();
+	cut_power(alice);
+	wait_for(7 * MINUTE);
+	start(alice);
+	expect_routes_within(RETURN_TIME);
 }
 
 static void direct_connections_replace_a_circuit_and_its_tunnel(void)
@@ -299,6 +349,10 @@ const struct scenario relay_scenarios[] = {
 	SCENARIO(a_second_relay_takes_over_when_the_first_is_killed_in_a_transfer),
 	SCENARIO(a_second_relay_takes_over_when_the_first_falls_silent_in_a_transfer),
 	SCENARIO(a_laptop_that_moves_connects_again),
+	SCENARIO(a_laptop_that_was_offline_syncs_soon_in_another_network),
+	SCENARIO(laptops_sync_soon_after_their_server_returns),
+	SCENARIO(raft_laptops_sync_soon_after_their_server_returns),
+	SCENARIO(laptops_that_have_each_other_still_seek_their_server),
 	SCENARIO(direct_connections_replace_a_circuit_and_its_tunnel),
 	SCENARIO(a_tunnel_ends_when_the_port_of_either_kubo_opens),
 	SCENARIO(without_the_setting_nothing_is_relayed_or_tunnelled),

@@ -257,7 +257,7 @@ HOSTS_TEST(of_two_peers_that_learn_of_each_other_at_once_one_dials)
 	assert_int_equal(1, f->a->h->n_links);
 }
 
-HOSTS_TEST(a_peer_that_is_not_there_is_dialled_more_and_more_seldom)
+HOSTS_TEST(a_peer_that_is_not_there_is_dialled_every_ten_seconds)
 {
 	uint64_t last = 0;
 
@@ -274,8 +274,8 @@ HOSTS_TEST(a_peer_that_is_not_there_is_dialled_more_and_more_seldom)
 			continue;
 		}
 		want /= 2;
-		if (want > 300000)
-			want = 300000;
+		if (want > 10000)
+			want = 10000;
 		assert_in_range(uv_now(&f->loop) - last, want * 3 / 4 - 200, want * 5 / 4 + 500);
 		last = uv_now(&f->loop);
 	}

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "tests/unit/net/host_fixture.h"
+#include "util/clock.h"
 
 #define FACES_MAX 8
 
@@ -30,6 +31,15 @@ int __wrap_uv_interface_addresses(uv_interface_address_t **ret, int *ret_n)
 void __wrap_uv_free_interface_addresses(uv_interface_address_t *v, int n)
 {
 	free(v);
+}
+
+static int64_t slept_ms;
+
+int64_t __wrap_clock_boot_ms(void);
+
+int64_t __wrap_clock_boot_ms(void)
+{
+	return clock_mono_ms() + slept_ms;
 }
 
 /* Replaces the listener's port by "PORT". */
@@ -206,6 +216,34 @@ FIXED_TEST(a_change_is_pushed)
 	until(f, b_knows(f, "/ip4/10.9.9.9/tcp/PORT"));
 	assert_false(b_knows(f, "/ip4/10.1.2.3/tcp/PORT"));
 	assert_int_equal(0, f->b->changes); /* the protocols are the same */
+}
+
+FIXED_TEST(only_the_loss_of_its_own_address_ends_a_connection)
+{
+	faces[0] = "127.0.0.1";
+	restart_at(f, "/ip4/0.0.0.0/tcp/0");
+	join(f);
+	assert_int_equal(HOST_UNCHANGED, host_check_network(f->a->h));
+	faces[1] = "fe80::1";
+	assert_int_equal(HOST_UNCHANGED, host_check_network(f->a->h));
+	faces[1] = "10.9.9.9";
+	assert_int_equal(HOST_CHANGED, host_check_network(f->a->h));
+	until(f, b_knows(f, "/ip4/10.9.9.9/tcp/PORT"));
+	faces[0] = "10.1.2.3";
+	assert_int_equal(HOST_MOVED, host_check_network(f->a->h));
+	assert_false(host_is_connected(f->a->h, node_id(f->b)));
+}
+
+FIXED_TEST(a_machine_that_has_slept_dials_at_once)
+{
+	node_learn(f->a, f->b);
+	host_keep(f->a->h, node_id(f->b));
+	peer_find(f->a->h, node_id(f->b))->next_dial = UINT64_MAX;
+	host_check_network(f->a->h);
+	slept_ms += 60000;
+	assert_int_equal(HOST_CHANGED, host_check_network(f->a->h));
+	hosts_time(f, HOST_YIELD_MS);
+	until(f, f->a->ups == 1);
 }
 
 /* If there are more addresses than fit into a message, the rest is left out. */

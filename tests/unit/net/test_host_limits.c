@@ -411,3 +411,42 @@ FIXED_TEST(pings_have_an_end)
 	until(f, t.ended);
 	assert_true(list_empty(&f->a->h->pings));
 }
+
+/* Returns the pause of a before it dials b, once the backoff has grown fully. */
+static uint64_t last_pause(struct hosts *f)
+{
+	struct peer *peer = peer_find(f->a->h, node_id(f->b));
+
+	until(f, !peer->dial);
+	peer->backoff = f->a->h->backoff_most_ms;
+	peer_schedule_dial(f->a->h, peer);
+	return peer->next_dial - host_now(f->a->h);
+}
+
+FIXED_TEST(many_dead_peers_lengthen_the_pauses_except_for_one_that_was_reached)
+{
+	host_keep(f->a->h, node_id(f->b));
+	assert_in_range(last_pause(f), 7500, 12500);
+	for (size_t i = 0; i < STRANGERS; i++)
+		host_keep(f->a->h, &strangers[i].id.id);
+	assert_in_range(last_pause(f), 24000, 41000);
+	node_join(f->a, f->b);
+	node_stop(f->b);
+	until(f, f->a->downs == 1);
+	assert_in_range(last_pause(f), 7500, 12500);
+}
+
+FIXED_TEST(a_failed_handshake_with_another_machine_is_seldom_repeated)
+{
+	struct multiaddr wrong;
+
+	node_start(f->c);
+	wrong = node_address(f->c);
+	host_learn(f->a->h, node_id(f->b), &wrong, ADDRBOOK_CONFIGURED);
+	host_keep(f->a->h, node_id(f->b));
+	node_connect(f->a, f->b, NULL);
+	assert_in_range(last_pause(f), 7500, 12500);
+	assert_int_equal(0, uv_ip4_addr("10.1.2.3", 0, &here));
+	node_connect(f->a, f->b, NULL);
+	assert_in_range(last_pause(f), 225000, 375000);
+}

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <uv.h>
 
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/descriptors.h"
@@ -12,7 +13,8 @@
 #include "tests/sim/world/system/scheduler.h"
 #include "util/list.h"
 
-#define FIRST_ADDRESS 0x0a000001 /* 10.0.0.1 */
+#define FIRST_ADDRESS 0x0a000001       /* 10.0.0.1 */
+#define FIRST_INNER_ADDRESS 0xc0a80001 /* 192.168.0.1 */
 #define FIRST_FREE_PORT 32768
 #define FREE_PORTS 28000
 
@@ -102,6 +104,20 @@ void network_move(const struct machine *machine, unsigned router)
 unsigned network_router_of(const struct machine *machine)
 {
 	return routers[machine->index];
+}
+
+static in_addr_t inner_address(const struct machine *machine)
+{
+	return htonl(FIRST_INNER_ADDRESS + (routers[machine->index] << 8) + machine->index);
+}
+
+WRAP("uv_interface_addresses", int wrapped_interfaces(uv_interface_address_t **ret, int *ret_n))
+{
+	*ret = allocate(sizeof(**ret));
+	(*ret)->address.address4.sin_family = AF_INET;
+	(*ret)->address.address4.sin_addr.s_addr = inner_address(fiber_machine());
+	*ret_n = 1;
+	return 0;
 }
 
 bool network_may_dial(const struct machine *from, const struct machine *to)
@@ -295,10 +311,25 @@ static void free_connection(struct tcp *tcp, enum packet_kind last_packet)
 	free(tcp);
 }
 
+/* Nobody repeats the SYN of a closed socket, so it does not arrive when the link is back. */
+static void withdraw_dial(const struct tcp *tcp)
+{
+	list_each_entry (struct tcp, listener, &listeners, item)
+		list_each_entry_safe (struct packet, packet, &listener->inbox, item) {
+			if (packet->connection != tcp->far_end ||
+			    arrival(listener, packet) != NEVER)
+				continue;
+			free_connection(packet->connection, PACKET_RESET);
+			drop(packet);
+		}
+}
+
 static void close_tcp(struct descriptor *descriptor)
 {
 	struct tcp *tcp = (struct tcp *)descriptor;
 
+	if (tcp->is_connecting)
+		withdraw_dial(tcp);
 	list_del(&tcp->item);
 	list_each_entry (struct packet, packet, &tcp->inbox, item)
 		if (packet->kind == PACKET_SYN)
@@ -456,6 +487,8 @@ REPLACE("setsockopt",
 REPLACE("getsockname", int replaced_getsockname(int fd, struct sockaddr_in *ret, socklen_t *length))
 {
 	*ret = tcp_of(fd)->own;
+	if (tcp_of(fd)->far_machine && tcp_of(fd)->far_machine != fiber_machine())
+		ret->sin_addr.s_addr = inner_address(fiber_machine());
 	*length = sizeof(*ret);
 	return 0;
 }

@@ -4,7 +4,8 @@
  * wait, and arrive when the link is back, unless a program has given up by then.
  *
  * A machine is in the open network, or behind a router. A router silently drops the dials from
- * outside, but translates no addresses. Loopback has no delay and no faults.
+ * outside, and leaves the address that others see as it is. The machine itself sees the address
+ * 192.168.ROUTER.N+1 on its interface and its connections. Loopback has no delay and no faults.
  */
 #pragma once
 
