@@ -12,16 +12,20 @@ static bool is_leftover(struct tracker *tracker, const struct store_txn *txn, co
 	       (keep_reasons(tracker, txn, cid) & ~(unsigned)KEEP_UPDATE_SOURCE) == 0;
 }
 
-/* The next collection that fails begins another search. */
+/* The next collection that fails makes all leftovers get another check. */
 static void note_failure(struct tracker *tracker)
 {
-	block_marks_deinit(&tracker->space.gc.searched_holes);
+	block_marks_deinit(&tracker->space.gc.checked_leftovers);
 }
 
 static void consider(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
 {
-	if (is_leftover(tracker, txn, cid) &&
-	    buf_printf(&tracker->leftovers.cids, "%s%c", cid_text(cid).s, '\0') < 0)
+	struct block_marks *checked = &tracker->space.gc.checked_leftovers;
+
+	if (block_marks_have(checked, cid) || !is_leftover(tracker, txn, cid))
+		return;
+	if (buf_printf(&tracker->leftovers.cids, "%s%c", cid_text(cid).s, '\0') < 0 ||
+	    block_marks_insert(checked, cid) < 0)
 		note_failure(tracker);
 }
 

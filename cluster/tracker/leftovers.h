@@ -1,9 +1,9 @@
 /*
  * A *leftover* is a copy that Kubo pins for this peer, although nothing keeps it (keep.h), as after
  * a reset. No scrub reads it, but a hole in it stops all collections. So when a collection in a
- * guarded repository meets a new hole, this module checks each leftover. That heals it, or makes it
- * a partial copy, which gets a frame. The pins of other programs have no check record, and stay as
- * they are.
+ * guarded repository meets a hole, this module checks each leftover that it has not checked since
+ * that hole was first met. That heals it, or makes it a partial copy, which gets a frame. The pins
+ * of other programs have no check record, and stay as they are.
  *
  * Call the functions on the loop's thread.
  */

@@ -51,6 +51,7 @@ void repo_space_deinit(struct tracker *tracker)
 	buf_deinit(&tracker->space.gc.keys);
 	block_marks_deinit(&tracker->space.gc.met_holes);
 	block_marks_deinit(&tracker->space.gc.searched_holes);
+	block_marks_deinit(&tracker->space.gc.checked_leftovers);
 }
 
 /* ---- measuring: any thread ---- */
@@ -228,8 +229,9 @@ static void note_gc_error(struct tracker *tracker, const char *error)
 	gc->has_met_hole = true;
 	if (gc->knows_all_holes)
 		gc->has_new_hole |= remember_hole(&gc->met_holes, error);
-	if (tracker->space.state.guarded)
-		gc->suspects_leftovers |= remember_hole(&gc->searched_holes, error);
+	gc->suspects_leftovers = tracker->space.state.guarded;
+	if (gc->suspects_leftovers && remember_hole(&gc->searched_holes, error))
+		block_marks_deinit(&gc->checked_leftovers);
 }
 
 static void on_gc_entry(void *arg, const char *key, const char *error)
@@ -415,7 +417,8 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 	space->gc.is_running = true;
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
-	space->gc.has_met_hole = false;
+	if (!atomic_exchange(&space->gc.has_met_hole, false))
+		block_marks_deinit(&space->gc.searched_holes);
 	space->gc.n_repeats = 0;
 	space->gc.occasion = occasion;
 	space->gc.urgency = urgency_of(tracker, occasion);

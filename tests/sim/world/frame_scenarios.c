@@ -420,6 +420,20 @@ static void the_lost_frame_of_a_version_without_a_root_stops_no_collection(void)
 	expect_block(&garbage, false);
 }
 
+static void a_hole_that_has_stopped_a_collection_before_a_reset_stops_no_later_one(void)
+{
+	const struct trip trip = store_a_trip();
+
+	destroy_block(&trip.film_leaf);
+	collect_through_peer(alice);
+	wait_for(100 * MILLISECOND);
+	reset_state(alice);
+	let_a_week_pass();
+	collect_through_peer(alice);
+	wait_for(2 * MINUTE);
+	expect_collection_to_work(&trip);
+}
+
 const struct scenario frame_scenarios[] = {
 	SCENARIO(a_lost_leaf_delays_no_collection_and_its_return_heals_the_copy),
 	SCENARIO(collections_wait_for_a_lost_subfolder_until_it_heals),
@@ -442,5 +456,6 @@ const struct scenario frame_scenarios[] = {
 	SCENARIO(a_frame_that_a_user_unpins_in_kubo_is_replaced_within_seconds),
 	SCENARIO(a_recorded_version_that_a_user_unpins_in_kubo_is_pinned_again_within_seconds),
 	SCENARIO(the_lost_frame_of_a_version_without_a_root_stops_no_collection),
+	SCENARIO(a_hole_that_has_stopped_a_collection_before_a_reset_stops_no_later_one),
 	{ NULL },
 };
