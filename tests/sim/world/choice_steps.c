@@ -205,6 +205,7 @@ static int check_freed(struct machine *machine, const struct pinned_version *ver
 {
 	if (!is_to_be_freed(machine, version))
 		return 0;
+	verify_if_asked(machine);
 	free_space(machine);
 	wait_for(POLL_TIME);
 	if (node_find_pin(node_of(machine), &version->cid))

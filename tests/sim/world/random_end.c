@@ -45,6 +45,8 @@ static void dismiss_reports(const struct run_events *events)
 			files_dismiss(machine, "kubo_lost_pins");
 		if (events->had_lost_pins || events->had_damage)
 			files_dismiss(machine, "collection_failed");
+		else if (chosen_any() && files_has_problem(machine, PROBLEM_COLLECTION_FAILED))
+			collect_through_peer(machine); /* The user has tried it during a fault. */
 	}
 }
 

@@ -167,7 +167,7 @@ static int check_healed(void)
 	return 0;
 }
 
-static void verify_if_asked(struct machine *machine)
+void verify_if_asked(struct machine *machine)
 {
 	static struct buf problems;
 

@@ -12,6 +12,9 @@
  * block, because it is a root or a dead machine is not removed, eight days pass. */
 void settle(void);
 
+/* Verifies the repository of @machine if health/problems asks its user to do that. */
+void verify_if_asked(struct machine *machine);
+
 /* Writes to peers/repin if a member reports too few copies. A folder with a chosen number of copies
  * gets further holders only on that request. */
 void repin_if_asked(void);
