@@ -342,6 +342,14 @@ int64_t version_info_passed_mark(const struct pin *pin)
 	return read_number(pin, KEY_PASSED);
 }
 
+int version_info_unmark_passed(struct pin *pin)
+{
+	struct editor editor = edit_begin(pin, 0);
+
+	drop(&editor, KEY_PASSED);
+	return edit_end(&editor);
+}
+
 int version_info_forget_holders(struct pin *pin)
 {
 	struct editor editor = edit_begin(pin, 0);

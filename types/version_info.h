@@ -248,6 +248,9 @@ int version_info_mark_passed(struct pin *pin, const struct peerid *peer, int64_t
 /* Returns that mark, or 0. */
 int64_t version_info_passed_mark(const struct pin *pin);
 
+/* Removes that mark. Returns 0 or -ENOMEM. */
+int version_info_unmark_passed(struct pin *pin);
+
 /* Removes the allocations and that mark, and puts a former minimum back. Returns 0 or -ENOMEM. */
 int version_info_forget_holders(struct pin *pin);
 

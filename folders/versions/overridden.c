@@ -56,8 +56,8 @@ static int compare_values(const void *a, const void *b)
 					  : bytes_compare(y->p, y->n, x->p, x->n);
 }
 
-/* An import can bring a mark from another history. So a passing also needs a value before it from
- * which it can have been made. */
+/* The import of a new pin can bring a mark from another history. So a passing also needs a value
+ * before it from which it can have been made. */
 static bool is_passing(const struct value *value, const struct value *end)
 {
 	bool has_source = false;

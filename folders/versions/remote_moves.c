@@ -49,7 +49,7 @@ static void on_answered(void *arg)
 	for (size_t i = 0; i < moves->questions.n; i++) {
 		const struct confirm *question = &moves->questions.v[i];
 
-		if (question->pinned > 0)
+		if (question->pinned > 0 || question->refused == question->n_holders)
 			note_arrival(&moves->list, question->serial, question->time);
 	}
 	confirms_clear(&moves->questions);

@@ -1,6 +1,7 @@
 /* Scenarios in which the machines keep different folders, and some are offline. */
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/keeping.h"
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -61,6 +62,29 @@ static void a_moved_file_also_stays_if_only_numbers_divide_the_folders(void)
 	wait_for(MINUTE);
 	need(say(bob, CHOICE_AUTO, "trip") && say(alice, CHOICE_AUTO, "work"));
 	move_while_the_new_holder_is_off(film);
+}
+
+static void a_follower_awaits_no_move_that_the_holders_refuse_to_confirm(void)
+{
+	struct cid version;
+
+	peers_configure(json_pack("{s{s{s[]}}}", "consensus", "crdt", "trusted_peers"));
+	share_a_folder(1);
+	save_large(alice, FILM);
+	save(alice, "work/note.txt");
+	settle();
+	need(set_copies(alice, "work", "1"));
+	peers_configure(json_pack("{s{sb}}", "cluster", "follower_mode", true));
+	add_member(bob, HOLDER);
+	wait_for(5 * MINUTE);
+	version = block_of(alice, "trip");
+	need(node_find_pin(node_of(bob), &version));
+	move_file(alice, FILM, MOVED_FILM);
+	wait_for(MINUTE);
+	sleep_for(40 * DAY);
+	sleep_for(8 * DAY);
+	if (node_find_pin(node_of(bob), &version))
+		wrong("bob still keeps the version from before the move");
 }
 
 static void the_only_keeper_hands_over_after_peers_remove(void)
@@ -160,13 +184,34 @@ static void an_import_brings_back_a_version_that_was_handed_over(void)
 	expect_file("trip/plan.txt", plan);
 }
 
+static void an_import_stays_if_its_dump_has_a_handover_that_has_not_arrived(void)
+{
+	char before[TIME_NAME_MAX];
+
+	share_two_plans(HOLDER, before);
+	unplug(alice);
+	wait_for(5 * MINUTE);
+	need(say(bob, CHOICE_NO, "trip"));
+	wait_for(5 * MINUTE);
+	export_pins(bob);
+	remove_folder(alice, "trip");
+	wait_for(MINUTE);
+	import_pins(alice);
+	wait_for(5 * MINUTE);
+	if (!is_listed(alice, "trip"))
+		wrong("the import of alice is undone");
+	settle();
+}
+
 const struct scenario divided_scenarios[] = {
 	SCENARIO(a_moved_file_stays_until_its_new_holder_has_it),
 	SCENARIO(a_moved_file_also_stays_if_only_numbers_divide_the_folders),
+	SCENARIO(a_follower_awaits_no_move_that_the_holders_refuse_to_confirm),
 	SCENARIO(the_only_keeper_hands_over_after_peers_remove),
 	SCENARIO(a_rewind_wins_against_a_concurrent_handover),
 	SCENARIO(a_rewind_wins_against_a_handover_of_only_the_earlier_versions),
 	SCENARIO(a_removal_wins_against_a_concurrent_handover),
 	SCENARIO(an_import_brings_back_a_version_that_was_handed_over),
-	{ NULL, NULL, NULL },
+	SCENARIO(an_import_stays_if_its_dump_has_a_handover_that_has_not_arrived),
+	{ NULL },
 };
