@@ -188,7 +188,9 @@ void judge_attempt_folder_removal(const struct machine *machine, const char *nam
 		 */
 		if (was_there || (write->author == restored && write->period == period))
 			write->folder_remover = machine;
-		if (was_there && has_trouble && may_know(machine, write))
+		/* The removal begins no new week for what an import has taken out before. */
+		if (was_there && has_trouble && may_know(machine, write) &&
+		    (!write->is_displaced || write->importer))
 			write->folder_removed = time_passed();
 	}
 	places_note_departure(name, may_be_made_again(name));
