@@ -178,6 +178,25 @@ void verify_if_asked(struct machine *machine)
 		verify_repository(machine);
 }
 
+/* Removes a changed file whose old bytes are lost. The judge is not told, so that rule 1 still
+ * fails unless a destruction has endangered the write. */
+static void remove_draft_if_asked(struct machine *machine)
+{
+	static struct buf problems;
+	char *end, *line;
+
+	files_check_health(machine, &problems);
+	end = strstr((char *)problems.data, " was changed in part, and cannot be stored");
+	if (!end)
+		return;
+	*end = '\0';
+	line = strrchr((char *)problems.data, '\n');
+	line = line ? line + 1 : (char *)problems.data;
+	tell("%s removes the unfinished %s", machine->name, line);
+	if (files_remove(machine, line + strlen("files/")) < 0)
+		tell("  that fails: %s", files_error());
+}
+
 void repin_if_asked(void)
 {
 	each_machine (machine) {
@@ -348,6 +367,8 @@ void settle(void)
 			each_machine (machine) {
 				verify_if_asked(machine);
 				add_address_if_asked(machine);
+				if (has_slept && is_member(machine))
+					remove_draft_if_asked(machine);
 			}
 			begin_anew_if_all_wait();
 			adopt_if_asked();
