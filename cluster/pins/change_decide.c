@@ -13,6 +13,8 @@
 #include "store/pinset.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
+#include "types/version_info.h"
+#include "util/clock.h"
 
 static int note_change(struct cluster_change *change, const struct pin *before,
 		       const struct pin *after)
@@ -134,6 +136,10 @@ static int decide_pin(const struct store_txn *txn, struct cluster_change *change
 		if (r == 0)
 			r = !moves || item->drained || !pin_equal_but_time(stored, &next);
 	}
+	/* The mark lets the members repeat a concurrent change that this move overrides. */
+	if (r == 1 && moves && !cluster_has_peerset(change->rq.cluster) &&
+	    version_info_mark_passed(&next, &opt->self, clock_now_ns()) < 0)
+		r = -ENOMEM;
 	if (r == 1)
 		r = encode_change(change, stored, &next, out, e);
 	pin_deinit(&next);

@@ -32,6 +32,7 @@ static int add_value(void *values, const struct consensus_value *stored)
 	if (r < 0)
 		goto out;
 	value.mark = version_info_passed_mark(&pin);
+	pin.timestamp = PIN_TIME_UNSET;
 	r = version_info_forget_holders(&pin);
 	if (r < 0)
 		goto out;

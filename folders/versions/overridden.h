@@ -1,8 +1,8 @@
 /*
  * Repeats the changes of versions that a concurrent reallocation has overridden.
  *
- * In crdt mode, one value of a pin wins as a whole. So a member that passes a version on
- * (pinning_pass_on) can undo its removal or its return on a machine that is offline. After a
+ * In crdt mode, one value of a pin wins as a whole. So a member that reallocates a version
+ * (CHANGE_REPIN) can undo its removal or its return on a machine that is offline. After a
  * rewind, that can leave a folder without any present version.
  *
  * The history keeps the values that have lost. A value that only passes the pin on is a *passing*.

@@ -119,13 +119,18 @@ static int share_two_plans(enum role of_carol, char ret_time[TIME_NAME_MAX])
 	return plan;
 }
 
-/* The notes give the handover a higher priority than a concurrent change has. */
-static void let_bob_hand_over(void)
+/* The notes give the next change of bob a higher priority than a concurrent one has. */
+static void get_ahead_on_bob(void)
 {
 	for (int i = 0; i < 3; i++) {
 		save_a_note(bob);
 		sync_folder(bob, "work", MINUTE);
 	}
+}
+
+static void let_bob_hand_over(void)
+{
+	get_ahead_on_bob();
 	need(say(bob, CHOICE_NO, "trip"));
 	wait_for(5 * MINUTE);
 	settle();
@@ -203,6 +208,22 @@ static void an_import_stays_if_its_dump_has_a_handover_that_has_not_arrived(void
 	settle();
 }
 
+static void a_rewind_wins_against_a_concurrent_repin(void)
+{
+	char before[TIME_NAME_MAX];
+	const int plan = share_two_plans(HOLDER, before);
+
+	unplug(alice);
+	rewind_to(alice, before);
+	get_ahead_on_bob();
+	wait_for(10 * MINUTE);
+	need(files_request(bob, cluster_request_new(CLUSTER_REPIN)) >= 0);
+	wait_for(MINUTE);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_versions_to_end(8 * DAY);
+}
+
 const struct scenario divided_scenarios[] = {
 	SCENARIO(a_moved_file_stays_until_its_new_holder_has_it),
 	SCENARIO(a_moved_file_also_stays_if_only_numbers_divide_the_folders),
@@ -213,5 +234,6 @@ const struct scenario divided_scenarios[] = {
 	SCENARIO(a_removal_wins_against_a_concurrent_handover),
 	SCENARIO(an_import_brings_back_a_version_that_was_handed_over),
 	SCENARIO(an_import_stays_if_its_dump_has_a_handover_that_has_not_arrived),
+	SCENARIO(a_rewind_wins_against_a_concurrent_repin),
 	{ NULL },
 };
