@@ -14,6 +14,7 @@ setup_file() {
 }
 
 @test "Prometheus reads the metrics of health/pinfs.prom without a password" {
+	wait_for 20 grep pinfs_pins_lacking_copies "$M/health/pinfs.prom" # This metric follows the first count.
 	curl -sS -m 20 -D "$BATS_TEST_TMPDIR/head" -H 'Host: peer.example.com:18888' \
 		http://127.0.0.1:18888/metrics >"$BATS_TEST_TMPDIR/metrics"
 	grep -i '^content-type: text/plain; version=0.0.4' "$BATS_TEST_TMPDIR/head"
