@@ -26,8 +26,8 @@ int check_wanted(const struct buf *tops, struct err *e);
  * machine may be its holder. All members must run. */
 void adopt_if_asked(void);
 
-/* Rule 16. Call it after settle, while no dead machine is awaited. Waits until each whole folder is on the
- * machines that want it, and on as many as its number says, and until the reports show that. A user
- * lowers each number that cannot be met, once it is reported. Then the machines that have given up
- * a folder write to ipfs/gc, which must free all its versions. */
+/* Rule 16. Call it after settle, while no dead machine is awaited. Waits until each whole folder is
+ * on the machines that want it, and on as many as its number says, and until the reports show that.
+ * A user lowers each number that cannot be met, once it is reported. Then the machines that have
+ * given up a folder write to ipfs/gc, which must free all its versions. */
 void expect_choices_met(void);
