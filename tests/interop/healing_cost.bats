@@ -81,7 +81,7 @@ costs_little() {
 	before[2]=$(kubo_read 2)
 	holder_start 2
 	await_copies "${versions[@]}"
-	has_read_less 2 "${before[2]}" "$LITTLE"
+	has_read_less 2 "${before[2]}" $((LITTLE * 3 / 2)) # This includes what pinfs and the sanitizers read at the start.
 
 	stage "a scrub of all versions"
 	unique=$(tree_of "${versions[@]}" | blocks size "$(repository 2)")
