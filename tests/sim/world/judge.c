@@ -157,9 +157,13 @@ void judge_attempt_discard(const struct machine *machine, const char *path)
 	places_add_removal(machine, path);
 }
 
-/* Two merges can make the same conflict copy, so the removal of a new copy promises nothing. */
+/* Two merges can make the same conflict copy, so the removal of a new copy promises nothing. A loss
+ * can show a moved file at its former path too, and a removal there leaves its present name. */
 void judge_done_removal(const struct machine *machine, const char *path, int write)
 {
+	if (losses_are_possible() && write_of(write)->was_moved && write_of(write)->is_present &&
+	    !places_had_below(write, path))
+		return;
 	if (!place_of(path).is_copy || write_of(write)->is_agreed_copy)
 		write_of(write)->hidden[machine->index] = time_running();
 }
@@ -514,6 +518,9 @@ static enum counter excuse_sight(const struct machine *machine, const struct wri
 	 * the new name lacks the changes that this user has made under the old one. */
 	if ((places_is_old_name(place->top) && places_changed_elsewhere(machine, place->top)) ||
 	    places_changed_under_old_name(machine, place->top))
+		return SIGHT_RENAMED;
+	/* If two users have renamed a folder, each version has its own name until the merge. */
+	if (!is_agreeing && places_is_rival_name(machine, place->top))
 		return SIGHT_RENAMED;
 	return COUNTER_NONE;
 }

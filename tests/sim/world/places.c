@@ -249,6 +249,20 @@ bool places_is_old_name(const char *name)
 	return false;
 }
 
+bool places_is_rival_name(const struct machine *machine, const char *name)
+{
+	bool is_foreign = false, is_forked = false;
+
+	each_item (const struct rename, rename, &renames) {
+		is_foreign |= rename->machine != machine && strcmp(rename->to, name) == 0;
+		each_item (const struct rename, other, &renames)
+			is_forked |= other->machine != rename->machine &&
+				     strcmp(other->from, rename->from) == 0 &&
+				     is_same_folder(rename->from, name);
+	}
+	return is_foreign && is_forked;
+}
+
 bool places_changed_under_old_name(const struct machine *machine, const char *name)
 {
 	each_item (const struct rename, rename, &renames) {

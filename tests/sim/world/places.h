@@ -70,6 +70,10 @@ bool places_any_changed_elsewhere(const struct machine *machine);
 /* Returns whether a user has renamed a folder from @name in this period. */
 bool places_is_old_name(const char *name);
 
+/* Returns whether two users have renamed the folder from the same name, and a user other than that
+ * of @machine has called it @name. */
+bool places_is_rival_name(const struct machine *machine, const char *name);
+
 /* Returns whether the user of @machine has changed the folder @name in this period under an earlier
  * name, and the rename has not included that change. */
 bool places_changed_under_old_name(const struct machine *machine, const char *name);
