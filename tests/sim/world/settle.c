@@ -234,7 +234,8 @@ static int has_unreached(struct daemon *daemon, void *other)
 	return is_found;
 }
 
-/* If either of two machines has the other's address, they must connect without a user. */
+/* If either of two machines has the other's address, and can dial it, they must connect without a
+ * user. */
 static void add_address_if_asked(struct machine *machine)
 {
 	static struct buf problems;
@@ -248,10 +249,12 @@ static void add_address_if_asked(struct machine *machine)
 	each_machine (other) {
 		if (other == machine || !is_member(other))
 			continue;
-		if (peer_call(machine, has_unreached, other) ||
-		    peer_call(other, has_unreached, machine))
+		if ((network_may_dial(machine, other) &&
+		     peer_call(machine, has_unreached, other)) ||
+		    (network_may_dial(other, machine) && peer_call(other, has_unreached, machine)))
 			return;
-		stranger = other;
+		if (network_may_dial(machine, other))
+			stranger = other;
 	}
 	if (!stranger)
 		return;
