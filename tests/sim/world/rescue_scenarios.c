@@ -229,6 +229,24 @@ static void a_loss_of_pins_does_not_bring_back_an_earlier_version(void)
 	settle();
 }
 
+/* The imported version follows that of bob, and is safe. So bob takes it for a merge that includes
+ * his write, and releases the only copy. */
+static void an_import_keeps_a_version_that_no_holder_has_fetched_yet(void)
+{
+	set_up(alice, HOLDER);
+	add_member(bob, ON_DEMAND);
+	save(alice, "trip/plan.txt");
+	settle();
+	export_pins(alice);
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	import_pins(alice);
+	wait_for(5 * MINUTE);
+	collect_garbage(bob);
+	settle();
+}
+
 const struct scenario rescue_scenarios[] = {
 	SCENARIO(a_loss_of_pins_does_not_bring_back_an_earlier_version),
 	SCENARIO(the_history_is_pinned_again_each_time_that_kubo_loses_its_pins),
@@ -240,5 +258,6 @@ const struct scenario rescue_scenarios[] = {
 	SCENARIO(a_collection_restores_a_lost_temporary_pin),
 	SCENARIO(a_broken_temporary_pin_that_a_reset_has_left_stops_only_one_collection),
 	SCENARIO(content_that_was_added_stays_until_raft_has_decided_about_its_pin),
+	KNOWN_FAULT(an_import_keeps_a_version_that_no_holder_has_fetched_yet, "hotel.txt, is lost"),
 	{ NULL },
 };
