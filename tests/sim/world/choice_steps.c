@@ -96,10 +96,19 @@ void expect_choice(struct machine *machine, enum choice choice, const char *name
 
 /* ---- folders that nobody wants ---- */
 
+/* A `yes` may have followed a rename since the users have last read status/keep. */
+static bool is_unwanted(const char *name)
+{
+	if (chosen_count_keepers(name) > 0)
+		return false;
+	chosen_check();
+	return chosen_count_keepers(name) == 0;
+}
+
 int check_wanted(const struct buf *tops, struct err *e)
 {
 	each_item (const struct top, top, tops)
-		if (chosen_any() && chosen_count_keepers(top->name) == 0)
+		if (chosen_any() && is_unwanted(top->name))
 			return err_set(e, -EAGAIN, "nobody wants %s, and nobody reports that",
 				       top->name);
 	return 0;
