@@ -59,6 +59,11 @@ void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, stru
 int pinning_pass_on(const struct candidates_view *candidates, const struct peerid *giver,
 		    struct pin *pin);
 
+/* If @pin has some allocations, but fewer than its minimum, gives the others to live members with
+ * `no`. These pass them on when a taker appears, or lower the minimum when @pin becomes an earlier
+ * version. Returns 0 or -ENOMEM. */
+int pinning_add_givers(const struct candidates_view *candidates, struct pin *pin);
+
 /* Returns whether @peer gives its allocation of @pin away by pinning_pass_on. It does with the
  * choice `no`. Once this peer has made choices, it also does for the versions that it fetches only
  * on demand, since it may have had `yes`. A peer that is out of service does not, since its pins

@@ -147,7 +147,7 @@ static int follow_choices(const struct candidates_view *candidates, const struct
 	if (r == 0)
 		r = pinning_place(candidates, NULL, &inherited, &inherited, pin, NULL);
 	pin_deinit(&inherited);
-	return r;
+	return r < 0 ? r : pinning_add_givers(candidates, pin);
 }
 
 static int add_present(const struct version_build *build)

@@ -213,6 +213,25 @@ static void a_rewind_to_a_version_with_fewer_copies_keeps_the_number(void)
 	expect_held(bob, "trip", 0);
 }
 
+static void a_late_edit_of_a_version_with_fewer_copies_leaves_no_warning(void)
+{
+	peers_use_raft();
+	share_two_versions();
+	add_member(carol, ON_DEMAND);
+	settle();
+	need(look(carol, "trip/plan.txt") > 0);
+	unplug(carol);
+	wait_for(MOVE_TIME);
+	save(carol, "trip/plan.txt");
+	store(bob, "trip");
+	say(bob, CHOICE_NO, "trip");
+	wait_for(5 * MINUTE);
+	settle();
+	need(set_copies(alice, "trip", "all"));
+	expect_held(bob, "trip", 0);
+	expect_too_few(bob, false);
+}
+
 /* ---- renames ---- */
 
 static void rename_and_wait(struct machine *machine, const char *from, const char *to)
@@ -364,6 +383,7 @@ const struct scenario moving_scenarios[] = {
 	SCENARIO(a_no_while_offline_brings_no_removed_folder_back),
 	SCENARIO(an_edit_wins_against_a_concurrent_move_of_its_base),
 	SCENARIO(a_rewind_to_a_version_with_fewer_copies_keeps_the_number),
+	SCENARIO(a_late_edit_of_a_version_with_fewer_copies_leaves_no_warning),
 	SCENARIO(a_choice_follows_renames_until_a_user_ends_it),
 	SCENARIO(a_choice_follows_a_chain_of_renames_that_the_machine_has_missed),
 	SCENARIO(a_choice_follows_a_rename_across_a_crash),
