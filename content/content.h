@@ -98,6 +98,9 @@ struct content_cluster {
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
+	/* Keeps the held @cid pinned beyond @release and restarts, until the holders have the pin
+	 * @version or that pin is removed. @await_holds makes this durable. */
+	void (*extend_hold)(void *arg, const struct cid *cid, const struct cid *version);
 	/* Makes the peer postpone all unpins in the local Kubo, or with false ends one such
 	 * request. No unpin waits for more than 10 minutes. */
 	void (*delay_unpins)(void *arg, bool delays);

@@ -475,6 +475,14 @@ bool name_is_made_pin(struct content *content, const struct cid *cid)
 	return version_is_made(&info);
 }
 
+bool name_is_displaced_pin(struct content *content, const struct cid *cid)
+{
+	struct version_info info;
+
+	read_info(content, cid, &info);
+	return info.end == VERSION_DISPLACED;
+}
+
 bool name_is_own_pin(struct content *content, const struct cid *cid)
 {
 	struct version_info info;

@@ -87,6 +87,9 @@ enum name_use name_use(struct content *content, const char *name, const struct c
 /* Returns whether the pin @cid was written through files/ of this peer, whatever its name is. */
 bool name_is_own_pin(struct content *content, const struct cid *cid);
 
+/* Returns whether an import has made the pin @cid an earlier version. */
+bool name_is_displaced_pin(struct content *content, const struct cid *cid);
+
 /* Returns whether files/ has created the pin @cid, on any peer. */
 bool name_is_made_pin(struct content *content, const struct cid *cid);
 

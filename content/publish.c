@@ -365,6 +365,11 @@ static bool is_own_pin(void *arg, const struct cid *cid)
 	return name_is_own_pin(((struct publisher *)arg)->content, cid);
 }
 
+static bool is_displaced(void *arg, const struct cid *cid)
+{
+	return name_is_displaced_pin(((struct publisher *)arg)->content, cid);
+}
+
 /* ---- stamps ---- */
 
 static bool wants_stamps(void *arg)
@@ -472,6 +477,20 @@ static int sync_log(void *arg)
 	return durable_sync_thread(publisher->content, &publisher->error);
 }
 
+static void extend_holds(void *arg, const struct cid *version, const struct hold *holds, size_t n)
+{
+	const struct content_cluster *cluster = &((struct publisher *)arg)->content->cluster;
+	struct cid cid;
+
+	for (size_t i = 0; i < n; i++) {
+		hold_cid(&holds[i], &cid);
+		cluster->extend_hold(cluster->arg, &cid, version);
+	}
+	unlock(arg);
+	cluster->await_holds(cluster->arg);
+	lock(arg);
+}
+
 /* Verifies the data that an earlier process has left in the redo log, and releases the lock
  * meanwhile. No version is built before that. */
 static void verify_log(struct publisher *publisher)
@@ -523,6 +542,8 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .record_stamp = record_stamp,
 				    .sync_log = sync_log,
 				    .release_hold = release_hold,
+				    .is_displaced = is_displaced,
+				    .extend_holds = extend_holds,
 				    .name_use = use_of_name,
 				    .pinset_generation = pinset_generation,
 				    .list_heads = list_heads,

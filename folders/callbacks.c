@@ -207,6 +207,14 @@ static void release(void *arg, const struct cid *cid)
 		uploads_end(folders->cluster, cid, 1);
 }
 
+static void extend_hold(void *arg, const struct cid *cid, const struct cid *version)
+{
+	struct folders *folders = arg;
+
+	if (!atomic_load(&folders->is_drained))
+		uploads_add_part(folders->cluster, version, cid);
+}
+
 static void delay_unpins(void *arg, bool delays)
 {
 	struct folders *folders = arg;
@@ -394,6 +402,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .await_holds = await_holds,
 					 .session = session,
 					 .release = release,
+					 .extend_hold = extend_hold,
 					 .delay_unpins = delay_unpins,
 					 .delay_gc = delay_gc,
 					 .report_damage = report_damage,

@@ -3,6 +3,9 @@
  * lacked blocks of its root. Kubo pins the blocks of a part by its *guard* (http/rest/add_car.h)
  * until the part ends, which cluster/pins/split_cars.h decides.
  *
+ * The holds of a version of files/ also become guards, if an import displaces that version before a
+ * holder has it (content/overlay/version.h).
+ *
  * Invariant: a guard enters the unpin queue when its last part ends.
  *
  * The rows are not replicated, and survive imports and resets. Earlier releases ignore them, and

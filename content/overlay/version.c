@@ -507,6 +507,20 @@ static int flush_and_release(struct overlay *overlay, struct change *change,
 	return 0;
 }
 
+/* An imported version covers the @version that it has displaced, but lacks its content. So the
+ * holds of that version have to outlive the flush. Returns false if the flush must wait, because
+ * only a rebuild can replace the holds of an earlier process. */
+static bool protect_if_displaced(struct change *change, const struct version_io *io,
+				 const struct cid *version)
+{
+	if (!io->is_displaced || !io->is_displaced(io->arg, version))
+		return true;
+	if (change->publish.blocks == PUBLISH_BLOCKS_UNCHECKED)
+		return false;
+	io->extend_holds(io->arg, version, (const void *)change->holds.data, count_holds(change));
+	return true;
+}
+
 /* Returns whether a safe merge includes the pending version. A version that refers to files which
  * other peers deleted long ago never becomes safe itself. Returns false for a dirty name, because
  * its next version would be built on the pending one. */
@@ -523,7 +537,8 @@ static bool is_safely_merged(struct overlay *overlay, struct change *change,
 		r = verify_own_blocks(change, io, r);
 	}
 	version_vector_deinit(&vector);
-	return r == 1 && !change_is_dirty(change);
+	return r == 1 && protect_if_displaced(change, io, &state->version) &&
+	       !change_is_dirty(change);
 }
 
 /* A version that has vanished with the whole pinset was not removed by a user. Its changes are

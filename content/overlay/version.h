@@ -165,6 +165,14 @@ struct version_io {
 	/* Lets Kubo drop the temporary pin @hold. */
 	void (*release_hold)(void *arg, const struct hold *hold);
 
+	/* Returns whether an import has made @cid an earlier version. The callback may be NULL. */
+	bool (*is_displaced)(void *arg, const struct cid *cid);
+
+	/* Makes the @n @holds of the displaced @version outlast their release and restarts, until
+	 * the holders have that version or its pin is removed. May release the lock. */
+	void (*extend_holds)(void *arg, const struct cid *version, const struct hold *holds,
+			     size_t n);
+
 	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
 

@@ -229,21 +229,98 @@ static void a_loss_of_pins_does_not_bring_back_an_earlier_version(void)
 	settle();
 }
 
-/* The imported version follows that of bob, and is safe. So bob takes it for a merge that includes
- * his write, and releases the only copy. */
-static void an_import_keeps_a_version_that_no_holder_has_fetched_yet(void)
+/* ---- a version that an import displaces before a holder has it ---- */
+
+/* Returns the block of the new file. Bob lacks the other file of the folder. */
+static struct cid publish_a_version_that_no_holder_can_fetch(void)
 {
+	struct cid plan;
+
 	set_up(alice, HOLDER);
 	add_member(bob, ON_DEMAND);
-	save(alice, "trip/plan.txt");
+	save(alice, "trip/old/plan.txt");
 	settle();
 	export_pins(alice);
+	plan = spoil(alice, "trip/old/plan.txt", BLOCK_INTACT);
+	stop(bob);
+	collect_garbage(bob);
+	start(bob);
+	wait_for(MINUTE);
+	look(bob, "trip/hotel.txt");
 	block_kubo(bob);
 	save(bob, "trip/hotel.txt");
 	wait_for(STORE_TIME);
-	import_pins(alice);
-	wait_for(5 * MINUTE);
+	expect_block(bob, &plan, false);
+	return spoil(bob, "trip/hotel.txt", BLOCK_INTACT);
+}
+
+static void expect_import_to_show_and_keep(const struct cid *hotel)
+{
+	wait_for(15 * MINUTE);
+	if (look(bob, "trip/hotel.txt") != -ENOENT || !sync_folder(bob, "trip", STORE_TIME))
+		wrong("bob should show the imported version, and have no unstored changes");
 	collect_garbage(bob);
+	expect_block(bob, hotel, true);
+}
+
+static void an_import_keeps_a_version_that_no_holder_has_fetched_yet(void)
+{
+	const struct cid hotel = publish_a_version_that_no_holder_can_fetch();
+
+	import_pins(alice);
+	expect_import_to_show_and_keep(&hotel);
+	cut_power(bob);
+	start(bob);
+	wait_for(15 * MINUTE);
+	collect_garbage(bob);
+	expect_block(bob, &hotel, true);
+	expect_block(alice, &hotel, false);
+	settle();
+	wait_for(HOUR);
+	collect_garbage(bob);
+	expect_block(alice, &hotel, true);
+	expect_block(bob, &hotel, false);
+}
+
+static void an_import_keeps_the_unfetched_version_of_a_machine_that_is_off(void)
+{
+	const struct cid hotel = publish_a_version_that_no_holder_can_fetch();
+
+	kill_pinfs(bob);
+	import_pins(alice);
+	wait_for(MINUTE);
+	start(bob);
+	expect_import_to_show_and_keep(&hotel);
+	settle();
+}
+
+static void a_displaced_version_that_no_holder_can_fetch_is_freed_when_it_expires(void)
+{
+	const struct cid hotel = publish_a_version_that_no_holder_can_fetch();
+
+	import_pins(alice);
+	expect_import_to_show_and_keep(&hotel);
+	sleep_for(6 * DAY);
+	collect_garbage(bob);
+	expect_block(bob, &hotel, true);
+	sleep_for(2 * DAY);
+	wait_for(HOUR);
+	collect_garbage(bob);
+	expect_block(bob, &hotel, false);
+}
+
+/* The restart ends the holds, and bob cannot fetch the base to make new ones. */
+static void an_import_keeps_an_unfetched_version_that_cannot_be_built_again(void)
+{
+	const struct cid hotel = publish_a_version_that_no_holder_can_fetch();
+
+	collect_garbage(bob);
+	kill_pinfs(bob);
+	import_pins(alice);
+	start(bob);
+	wait_for(15 * MINUTE);
+	collect_garbage(bob);
+	expect_block(alice, &hotel, false);
 	settle();
 }
 
@@ -258,6 +335,10 @@ const struct scenario rescue_scenarios[] = {
 	SCENARIO(a_collection_restores_a_lost_temporary_pin),
 	SCENARIO(a_broken_temporary_pin_that_a_reset_has_left_stops_only_one_collection),
 	SCENARIO(content_that_was_added_stays_until_raft_has_decided_about_its_pin),
-	KNOWN_FAULT(an_import_keeps_a_version_that_no_holder_has_fetched_yet, "hotel.txt, is lost"),
+	SCENARIO(an_import_keeps_a_version_that_no_holder_has_fetched_yet),
+	SCENARIO(an_import_keeps_the_unfetched_version_of_a_machine_that_is_off),
+	SCENARIO(a_displaced_version_that_no_holder_can_fetch_is_freed_when_it_expires),
+	KNOWN_FAULT(an_import_keeps_an_unfetched_version_that_cannot_be_built_again,
+		    "hotel.txt, is lost"),
 	{ NULL },
 };
