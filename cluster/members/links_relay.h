@@ -11,5 +11,6 @@ struct cluster;
 /* Begins to serve circuits on cluster.host, if relay_is_enabled. Returns 0 or -errno. */
 int links_relay_start(struct cluster *cluster);
 
-/* Closes the circuits of former members, and starts those that are due. Called each second. */
+/* Closes the circuits of former members, and starts the circuits that are due. Call it each second.
+ */
 void links_relay_tick(struct cluster *cluster);

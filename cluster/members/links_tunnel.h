@@ -37,7 +37,7 @@ struct tunnel_service {
 /* Offers tunnels on cluster.host, if the configuration allows them. Returns 0 or -errno. */
 int links_tunnel_start(struct cluster *cluster, struct err *e);
 
-/* Plans tunnels, and ends those that are useless. Called each second, before links_tick. */
+/* Plans new tunnels, and ends unused tunnels. Call it each second, before links_tick. */
 void links_tunnel_tick(struct cluster *cluster);
 
 /* Ends all tunnels, and refuses further ones. */

@@ -34,9 +34,9 @@ int seen_read(const char *data_folder, struct buf *out);
  * Either buffer may be NULL. */
 size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
 
-/* Counts and lists the other members like seen_members, but leaves out those that decline @pin
+/* Counts and lists the other members like seen_members, but omits each member that declines @pin
  * (no_copies.h), such as a member that fetches content only on demand. With a @pin of NULL, it
- * leaves out those that decline every pin. */
+ * omits each member that declines every pin. */
 size_t seen_holders(struct cluster *cluster, const struct pin *pin, struct buf *up,
 		    struct buf *down);
 

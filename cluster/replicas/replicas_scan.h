@@ -44,8 +44,8 @@ struct replicas_scan {
 	struct peerid drained;
 	/* Two options that make the scan also list pins that are allocated to this peer, so that
 	 * the caller can move them to other peers:
-	 * - @gives_all lists those that it declines. The caller sets it if this peer should hold no
-	 * copies.
+	 * - @gives_all lists the pins that this peer declines. The caller sets it if this peer
+	 *   should hold no copies.
 	 * - @gives_failed lists only the pins that this peer has repeatedly failed to pin. It skips
 	 *   a pin that this peer has already moved away once (replicas_mark_passed_on). */
 	bool gives_all, gives_failed;
