@@ -45,8 +45,10 @@ static int check_writer(struct archive_request *rq, struct err *e)
 	const struct command_write *write = container_of(rq, struct command_write, rq);
 	const pid_t thread = fuse_req_ctx(write->req)->pid;
 
-	/* The signals of a program outside our PID namespace are unknown, so each one counts. */
-	if (fuse_req_interrupted(write->req) && (thread == 0 || caller_is_stopping(thread)))
+	/* The kernel reports an interruption only when the program next runs, which can be after
+	 * the next command has arrived. So the pending signals decide. Those of a program outside
+	 * our PID namespace are unknown, and there each interruption counts. */
+	if (thread == 0 ? fuse_req_interrupted(write->req) : caller_is_stopping(thread))
 		return err_set(e, -EINTR,
 			       "cancelled, because the calling program was interrupted; repeat the "
 			       "command to complete it");

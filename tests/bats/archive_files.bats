@@ -185,6 +185,20 @@ reported() {
 	[ "$(archive_snapshots "$A" | wc -l)" = 1 ]
 }
 
+@test "a signal that the program blocks does not cancel its command" {
+	start
+	kill -STOP "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
+	echo "the save waits for this" >"$M/files/note"
+	env --block-signal=TERM echo "$A" >"$M/archive/save" 3>&- &
+	saving=$!
+	wait_for 10 archive_is running
+	kill -TERM "$saving"
+	refused busy archive_do check "$A"
+	kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
+	wait "$saving"
+	archive_is "done"
+}
+
 @test "if the disk of the archive hangs, the mount works, and Ctrl-C and a stop end the command" {
 	# The search for leaks at the exit must suspend each thread, which one that waits for the disk prevents.
 	ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 start
