@@ -78,6 +78,20 @@ static int commit_only_inodes(struct job *job, const struct carry_order *order)
 	return overlay_commit(job->overlay, NULL, 0);
 }
 
+/* Returns whether the changes of the pending version may be left out on the safe @target. An
+ * imported version covers the version that it has displaced, but lacks its content. */
+static bool settles_pending_version(const struct job *job, const struct version_vector *target)
+{
+	const struct version_io *io = job->build.io;
+	const struct cid *pending = &job->state.version;
+
+	if (!job->follows_unsafe || !cid_equal(&job->before.cid, pending) ||
+	    !version_vector_covers(target, &job->before))
+		return false;
+	return !io->is_displaced || !io->is_displaced(io->arg, pending) ||
+	       ask_is_safe(io, pending) == 1;
+}
+
 /* Moves the changes from the version @base onto @target, if that is safe. Returns as
  * carry_changes. */
 static int move_onto(struct job *job, const struct version_vector *base,
@@ -93,8 +107,7 @@ static int move_onto(struct job *job, const struct version_vector *base,
 
 	if (r <= 0) /* A version that is being copied is worth waiting for. */
 		return r == 0 ? -EAGAIN : 0;
-	if (r == 1 && job->follows_unsafe && cid_equal(&job->before.cid, &job->state.version) &&
-	    version_vector_covers(target, &job->before))
+	if (r == 1 && settles_pending_version(job, target))
 		order.included = job->state.version_seq;
 	order.links_base = !order.covers_base && use == NAME_CAN_GET;
 	r = carry_changes(job, &order);

@@ -509,13 +509,13 @@ static int flush_and_release(struct overlay *overlay, struct change *change,
 
 /* An imported version covers the @version that it has displaced, but lacks its content. So the
  * holds of that version have to outlive the flush. Returns false if the flush must wait, because
- * only a rebuild can replace the holds of an earlier process. */
+ * only a rebuild can replace holds that are lost. */
 static bool protect_if_displaced(struct change *change, const struct version_io *io,
 				 const struct cid *version)
 {
 	if (!io->is_displaced || !io->is_displaced(io->arg, version))
 		return true;
-	if (change->publish.blocks == PUBLISH_BLOCKS_UNCHECKED)
+	if (!change_has_blocks(change))
 		return false;
 	io->extend_holds(io->arg, version, (const void *)change->holds.data, count_holds(change));
 	return true;

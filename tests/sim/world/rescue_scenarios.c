@@ -322,6 +322,40 @@ static void an_import_keeps_an_unfetched_version_that_cannot_be_built_again(void
 	collect_garbage(bob);
 	expect_block(alice, &hotel, false);
 	settle();
+	expect_block(alice, &hotel, true);
+	if (look(bob, "trip/hotel.txt") != -ENOENT)
+		wrong("bob should show the imported version");
+}
+
+static void unfetched_changes_whose_base_is_lost_are_merged_into_an_imported_folder(void)
+{
+	struct cid base;
+	int hotel;
+
+	set_up(alice, HOLDER);
+	add_member(bob, ON_DEMAND);
+	save(alice, "trip/plan.txt");
+	settle();
+	export_pins(alice);
+	save(alice, "trip/train.txt");
+	settle();
+	base = spoil(alice, "trip", BLOCK_INTACT);
+	block_kubo(bob);
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	kill_pinfs(bob);
+	import_pins(alice);
+	spoil_block(alice, &base, "the base", BLOCK_MISSING);
+	spoil_block(bob, &base, "the base", BLOCK_MISSING);
+	start(bob);
+	wait_for(15 * MINUTE);
+	collect_garbage(bob);
+	plug_in(bob);
+	wait_for(15 * MINUTE);
+	if (!sync_folder(bob, "trip", STORE_TIME) || look(alice, "trip/hotel.txt") != hotel ||
+	    look(alice, "trip/train.txt") != -ENOENT)
+		wrong("the folder should be the imported one, with the change of bob");
+	settle();
 }
 
 const struct scenario rescue_scenarios[] = {
@@ -338,7 +372,7 @@ const struct scenario rescue_scenarios[] = {
 	SCENARIO(an_import_keeps_a_version_that_no_holder_has_fetched_yet),
 	SCENARIO(an_import_keeps_the_unfetched_version_of_a_machine_that_is_off),
 	SCENARIO(a_displaced_version_that_no_holder_can_fetch_is_freed_when_it_expires),
-	KNOWN_FAULT(an_import_keeps_an_unfetched_version_that_cannot_be_built_again,
-		    "hotel.txt, is lost"),
+	SCENARIO(an_import_keeps_an_unfetched_version_that_cannot_be_built_again),
+	SCENARIO(unfetched_changes_whose_base_is_lost_are_merged_into_an_imported_folder),
 	{ NULL },
 };
