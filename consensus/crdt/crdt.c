@@ -276,8 +276,8 @@ static void crdt_announce(struct consensus *base)
 		return;
 	if (crdt->dag && dag_restart(crdt->dag)) {
 		heard_mark_outdated(&crdt->heard, NULL);
-		if (crdt->net->request_heads)
-			crdt->net->request_heads(crdt->net->arg);
+		if (crdt->net->restart)
+			crdt->net->restart(crdt->net->arg);
 	}
 	if (crdt->announce)
 		announce_now(crdt->announce);

@@ -68,9 +68,12 @@ static void net_have(void *arg, const struct cid *cid)
 	exchange_have(((struct crdt_host *)arg)->exchange, cid);
 }
 
-static void net_request_heads(void *arg)
+static void net_restart(void *arg)
 {
-	pubsub_request_greetings(((struct crdt_host *)arg)->pubsub);
+	struct crdt_host *crdt_host = arg;
+
+	pubsub_forget_messages(crdt_host->pubsub, crdt_host->topic);
+	pubsub_request_greetings(crdt_host->pubsub);
 }
 
 /* The trusted peers that serve runs: the one with the lowest ID, and the next after the last. */
@@ -225,7 +228,7 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 					    .want = net_want,
 					    .cancel = net_cancel,
 					    .have = net_have,
-					    .request_heads = net_request_heads,
+					    .restart = net_restart,
 					    .run_source = net_run_source,
 					    .ask_run = net_ask_run,
 					    .arg = crdt_host };

@@ -29,9 +29,10 @@ struct crdt_net {
 	/* Reports that the block @cid has been stored, so that the network can send it to peers
 	 * that requested it. */
 	void (*have)(void *arg, const struct cid *cid);
-	/* Asks the connected peers to announce all their heads. Peers that run ipfs-cluster-service
-	 * do not answer. The callback may be NULL. */
-	void (*request_heads)(void *arg);
+	/* Reports that the history was replaced. The network stops offering earlier announcements,
+	 * whose blocks may be gone, and asks the connected peers to announce all their heads. Peers
+	 * that run ipfs-cluster-service do not answer. The callback may be NULL. */
+	void (*restart)(void *arg);
 	/* Chooses a connected peer that serves runs of blocks (run.h), preferably @hint, which may
 	 * be NULL. Returns false if there is none. The callback may be NULL. */
 	bool (*run_source)(void *arg, const struct peerid *hint, struct peerid *ret);

@@ -88,3 +88,10 @@ void gossip_cache_shift(struct gossip_cache *cache, unsigned length)
 	while (!list_empty(&cache->all) && cache->heartbeat - oldest(cache)->heartbeat >= length)
 		evict(cache, oldest(cache));
 }
+
+void gossip_cache_clear_topic(struct gossip_cache *cache, unsigned topic)
+{
+	list_each_entry_safe (struct gossip_cached, message, &cache->all, item)
+		if (message->topic == topic)
+			evict(cache, message);
+}

@@ -56,3 +56,6 @@ void gossip_cache_ids(struct gossip_cache *cache, unsigned topic, unsigned heart
 
 /* Starts a new heartbeat and evicts messages that are @length heartbeats old. */
 void gossip_cache_shift(struct gossip_cache *cache, unsigned length);
+
+/* Evicts all messages of @topic. */
+void gossip_cache_clear_topic(struct gossip_cache *cache, unsigned topic);

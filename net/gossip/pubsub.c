@@ -349,6 +349,11 @@ void pubsub_leave(struct pubsub *pubsub, const char *topic)
 	gossip_leave(pubsub->gossip, topic);
 }
 
+void pubsub_forget_messages(struct pubsub *pubsub, const char *topic)
+{
+	gossip_forget_messages(pubsub->gossip, topic);
+}
+
 void pubsub_request_greetings(struct pubsub *pubsub)
 {
 	list_each_entry (struct peer, peer, &pubsub->peers, item) {

@@ -53,6 +53,9 @@ int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
  * not notified. */
 void pubsub_leave(struct pubsub *pubsub, const char *topic);
 
+/* Drops the cached messages of @topic, so that no peer can request them any more. */
+void pubsub_forget_messages(struct pubsub *pubsub, const char *topic);
+
 /* Makes each connected peer that runs pinfs repeat its greetings (gossip_topic.greet). Gossipsub
  * has no request for that, but every release greets a peer whose stream is new. So this function
  * replaces the outgoing streams, and the frames that are still queued on them are lost. */

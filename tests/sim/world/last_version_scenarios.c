@@ -568,7 +568,25 @@ static void a_record_brings_back_a_lost_folder_that_was_renamed_since(void)
 	expect_file("summer/photo", photo);
 }
 
+static void no_member_waits_for_changes_that_a_reset_has_discarded(void)
+{
+	struct buf problems = BUF_INIT(0);
+
+	share_a_folder(2);
+	stop(alice);
+	save(bob, "trip/hotel.txt");
+	sync_folder(bob, "trip", STORE_TIME);
+	reset_state(bob);
+	wait_for(20 * SECOND); /* alice asks for the messages before the latest ping of bob. */
+	start(alice);
+	wait_for(30 * SECOND);
+	if (files_check_health(alice, &problems) != 1)
+		wrong("alice should be ready");
+	buf_deinit(&problems);
+}
+
 const struct scenario last_version_scenarios[] = {
+	SCENARIO(no_member_waits_for_changes_that_a_reset_has_discarded),
 	SCENARIO(a_former_holder_brings_a_lost_folder_back_from_its_record),
 	SCENARIO(a_record_brings_back_a_lost_folder_that_was_renamed_since),
 	SCENARIO(a_former_holder_does_not_fall_back_behind_versions_that_it_has_read),
