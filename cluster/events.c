@@ -274,6 +274,7 @@ static void on_ping(void *arg, const struct metric *ping)
 {
 	struct cluster *cluster = arg;
 
+	seen_note_ping(cluster, ping);
 	links_note_ping(cluster, ping);
 	if (cluster->hooks.ping)
 		cluster->hooks.ping(cluster->hooks.arg, ping);

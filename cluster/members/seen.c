@@ -18,18 +18,19 @@
 /* While the same members stay up, their times are saved so seldom that the disk can sleep. */
 #define SAVE_MS (24 * 3600 * 1000)
 /* A power failure can empty SEEN_FILE, since a sync at each save would block the loop. This durable
- * copy is written only when the list has grown. */
+ * copy is written only when the list has grown, or a peer has become a member. */
 #define SYNCED_FILE "seen.synced"
 
 /* peer_entry.number is the running time in seconds since which the member has been silent, or 0 if
  * it was up at the last save. So a crash can only make a silence seem shorter, except that it
  * can forget the expired pings of the last SAVE_MS. */
 struct seen {
-	struct buf list;   /* struct peer_entry; the loop's thread changes it under cluster.lock */
-	uint64_t version;  /* monitor_version at the last tick */
-	bool is_unsaved;   /* @list has later times than SEEN_FILE */
-	size_t synced_len; /* the length of the list in SYNCED_FILE */
-	int64_t saved_ms;  /* the monotonic time of the start, or of the last save */
+	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
+	uint64_t version; /* monitor_version at the last tick */
+	bool is_unsaved;  /* @list has later times than SEEN_FILE */
+	bool has_new_member;    /* SYNCED_FILE has no time by which some member counts */
+	size_t synced_len;      /* the length of the list in SYNCED_FILE */
+	int64_t saved_ms;       /* the monotonic time of the start, or of the last save */
 	atomic_bool had_member; /* this peer has ever noted a member */
 };
 
@@ -102,20 +103,26 @@ struct noting {
 	bool has_arrival; /* one of them is new, or has been away */
 };
 
+/* Returns whether another trusted peer has really sent @ping. */
+static bool is_from_member(const struct cluster *cluster, const struct metric *ping)
+{
+	return !ping->stranger && !ping->noted && !peerid_equal(&ping->peer, &cluster->opt.self);
+}
+
 static bool note_ping(void *arg, const struct metric *ping)
 {
 	struct noting *update = arg;
 	struct peer_entry heard = { .peer = ping->peer, .time_s = ping->received_ns / NS_PER_S };
 	const struct peer_entry *known = peer_list_find(&update->cluster->seen->list, &ping->peer);
 
-	if (ping->stranger || ping->noted ||
-	    peerid_equal(&ping->peer, &update->cluster->opt.self) ||
+	if (!is_from_member(update->cluster, ping) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
 	/* A member whose clock is behind never comes up, because its pings arrive expired. They
 	 * still restart its silence. */
 	if (known && known->number != 0)
 		heard.number = running_s(update->cluster);
+	update->cluster->seen->has_new_member |= !known || heard.time_s - known->time_s > SEEN_S;
 	update->has_arrival |= !known || llabs(heard.time_s - known->time_s) >= 2 * NOTE_S;
 	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
@@ -232,9 +239,21 @@ void seen_save(struct cluster *cluster)
 	cluster->seen->is_unsaved = false;
 	peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
 	/* This also syncs the name of SEEN_FILE, which says that this peer has had a member. */
-	if (cluster->seen->synced_len != cluster->seen->list.len &&
-	    peer_list_save_durably(cluster, SYNCED_FILE, &cluster->seen->list) == 0)
+	if ((cluster->seen->has_new_member ||
+	     cluster->seen->synced_len != cluster->seen->list.len) &&
+	    peer_list_save_durably(cluster, SYNCED_FILE, &cluster->seen->list) == 0) {
 		cluster->seen->synced_len = cluster->seen->list.len;
+		cluster->seen->has_new_member = false;
+	}
+}
+
+void seen_note_ping(struct cluster *cluster, const struct metric *ping)
+{
+	const struct peer_entry *known = peer_list_find(&cluster->seen->list, &ping->peer);
+
+	if (!cluster->closing && is_from_member(cluster, ping) &&
+	    (!known || clock_now_s() - known->time_s > SEEN_S))
+		seen_tick(cluster);
 }
 
 void seen_note_return(struct cluster *cluster, const struct peerid *peer)

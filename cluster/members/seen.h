@@ -19,6 +19,7 @@
 #include "util/buf.h"
 
 struct cluster;
+struct metric;
 struct pin;
 
 /* A peer stops counting as a member after this many days without a ping. */
@@ -70,6 +71,9 @@ void seen_tick(struct cluster *cluster);
 /* Notes which members are silent, and saves the list if it has changed. Call it when a member has
  * gone down. */
 void seen_save(struct cluster *cluster);
+
+/* Lets the sender of a received @ping count as a member at once, without waiting for a tick. */
+void seen_note_ping(struct cluster *cluster, const struct metric *ping);
 
 /* Ends the silence of @peer, which has come up. */
 void seen_note_return(struct cluster *cluster, const struct peerid *peer);

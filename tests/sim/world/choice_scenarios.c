@@ -193,7 +193,18 @@ static void a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over(v
 	settle_choices();
 }
 
+static void a_new_member_can_say_no_as_soon_as_it_shows_the_folder(void)
+{
+	share_a_folder(1);
+	add_member(bob, HOLDER);
+	while (!is_listed(bob, "trip"))
+		wait_for(SECOND / 100);
+	expect_accepted(bob, CHOICE_NO);
+	settle_choices();
+}
+
 const struct scenario choice_scenarios[] = {
+	SCENARIO(a_new_member_can_say_no_as_soon_as_it_shows_the_folder),
 	SCENARIO(no_frees_all_versions_here_and_leaves_the_history_of_the_others),
 	SCENARIO(the_last_copy_stays_if_both_holders_say_no_while_they_are_apart),
 	SCENARIO(an_on_demand_machine_works_offline_on_a_folder_that_it_keeps),
