@@ -28,6 +28,6 @@ void adopt_if_asked(void);
 
 /* Rule 16. Call it after settle, while no dead machine is awaited. Waits until each whole folder is
  * on the machines that want it, and on as many as its number says, and until the reports show that.
- * A user lowers each number that cannot be met, once it is reported. Then the machines that have
- * given up a folder write to ipfs/gc, which must free all its versions. */
+ * A user lowers each number that cannot be met, once it is reported. Then each machine that no
+ * longer wants a folder collects garbage. That must free all versions of the folder. */
 void expect_choices_met(void);
