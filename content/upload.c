@@ -18,6 +18,9 @@
 #define MEMORY_MAX ((size_t)4 << 30)
 /* The space for the name of a block in the final folder, which is its index in decimal. */
 #define NAME_BYTES 24
+/* The most links in one folder of a hold. A much larger folder would be sharded, which takes up to
+ * one more block for every four links. */
+#define FOLDER_LINKS ((size_t)4096)
 
 static const char *boundary(const struct upload *upload)
 {
@@ -164,8 +167,36 @@ int upload_keep_block(struct upload *upload, const struct cid *cid, size_t n)
 	return r < 0 ? r : add_entry(upload, cid, n);
 }
 
-/* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. Returns 1
- * with its CID in @ret, or 0 if there are no blocks. */
+/* Puts the entries into folders of FOLDER_LINKS, and replaces them by the entries of those folders,
+ * which take over the first names. */
+static int group_entries(struct upload *upload, const struct unixfs *attr)
+{
+	struct unixfs_entry *entries = (void *)upload->entries.data, *group = entries;
+	const size_t n = upload->entries.len / sizeof(*entries);
+
+	for (size_t first = 0; first < n; first += FOLDER_LINKS, group++) {
+		const size_t links = n - first < FOLDER_LINKS ? n - first : FOLDER_LINKS;
+		struct cid *cid = bump_alloc(&upload->memory, sizeof(*cid));
+		uint64_t size;
+		int r;
+
+		if (!cid)
+			return upload->memory.err;
+		r = unixfs_write_folder(entries + first, links, attr, put_in_car, upload, cid,
+					&size);
+		if (r < 0)
+			return r;
+		group->cid = cid->bytes;
+		group->cid_len = cid->len;
+		group->size = size;
+	}
+	upload->entries.len = (size_t)(group - entries) * sizeof(*entries);
+	return 0;
+}
+
+/* Adds the folder of all blocks. @time_ns makes it and its subfolders differ from those of other
+ * uploads, of which Kubo may have damaged copies. Returns 1 with its CID in @ret, or 0 if there are
+ * no blocks. */
 static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *ret)
 {
 	const struct unixfs attr = { .has_time = true, .mtime_ns = time_ns };
@@ -174,6 +205,11 @@ static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *r
 
 	if (upload->entries.len == 0)
 		return 0;
+	while (upload->entries.len > FOLDER_LINKS * sizeof(struct unixfs_entry)) {
+		r = group_entries(upload, &attr);
+		if (r < 0)
+			return r;
+	}
 	r = unixfs_write_folder((const struct unixfs_entry *)(void *)upload->entries.data,
 				upload->entries.len / sizeof(struct unixfs_entry), &attr,
 				put_in_car, upload, ret, &size);

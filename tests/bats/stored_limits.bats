@@ -67,6 +67,22 @@ is_in_kubo() {
 	wait_for 20 test ! -s "$M/status/files"
 }
 
+blocks_count() {
+	kubo_rpc repo/stat | jq .NumObjects
+}
+
+@test "the temporary pin of many new blocks adds less than one block for each thousand" {
+	local before cid used
+	daemon_fresh
+	before=$(blocks_count)
+	mkdir "$F/links"
+	perl -e 'symlink $_, "$ARGV[0]/$_" or die "$!\n" for 1 .. 6600' "$F/links"
+	cid=$(<"$F/links~stored")
+	used=$(ipfs refs -ru "$cid" | wc -l)
+	[ "$used" -ge 6600 ]
+	[ $(($(blocks_count) - before - used)) -le $((used / 1000)) ]
+}
+
 # ballast_is KIB: whether the ballast takes so much of the disk.
 ballast_is() {
 	[ "$(du -k "$C/lmdb/files/log/ballast" | cut -f 1)" = "$1" ]
