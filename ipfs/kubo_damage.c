@@ -196,12 +196,17 @@ void kubo_damage_forget(const struct cid *cid)
 	remove_entry(cid, false);
 }
 
-int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct err *e)
+int kubo_damage_note_check(const struct cid *cid, bool is_damaged, struct err *e)
 {
-	if (cid_block_is_damaged(cid, data, n))
+	if (is_damaged)
 		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
 	remove_entry(cid, true);
 	return 0;
+}
+
+int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct err *e)
+{
+	return kubo_damage_note_check(cid, cid_block_is_damaged(cid, data, n), e);
 }
 
 int kubo_damage_find(const struct cid *cid, struct err *e)

@@ -66,6 +66,9 @@ struct kubo_damage_list *kubo_damage_list(void);
  * block is damaged (cid_block_is_damaged). */
 int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct err *e);
 
+/* Does the same for a block that the caller has hashed. */
+int kubo_damage_note_check(const struct cid *cid, bool is_damaged, struct err *e);
+
 /* Adds @cid to the list, or changes its kind. Returns -EIO with the message for such a block. */
 int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct err *e);
 

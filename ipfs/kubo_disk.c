@@ -11,14 +11,16 @@
 
 #include "ipfs/kubo_damage.h"
 #include "types/cid_block.h"
+#include "types/sha256_many.h"
 #include "util/base_enc.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define API_MAX 1024            /* bytes of the file with Kubo's address */
-#define DOCUMENT_MAX (1 << 20)  /* bytes of the files config and datastore_spec */
-#define READ_BACK_MAX (1 << 30) /* bytes of a block; Kubo can be told to accept large ones */
+#define API_MAX 1024                /* bytes of the file with Kubo's address */
+#define DOCUMENT_MAX (1 << 20)      /* bytes of the files config and datastore_spec */
+#define READ_BACK_MAX (1 << 30)     /* bytes of a block; Kubo can be told to accept large ones */
+#define GROUP_MAX (4 * SHA256_MANY) /* blocks that are hashed together */
 #define BLOCK_ENDING ".data"
 
 /* Reads the whole file @path into *@ret, which the caller frees. With @is_uncached, first drops the
@@ -146,22 +148,30 @@ static int find_block_file(const struct path *repository, const struct cid *cid,
 	return r;
 }
 
+/* Works like kubo_disk_read, but leaves the hash to the caller. */
+static int read_unchecked(const struct path *repository, const struct cid *cid, uint8_t **ret,
+			  size_t *ret_n, struct err *e)
+{
+	struct path file;
+	int r = find_block_file(repository, cid, &file);
+
+	if (r == 0)
+		r = read_file(file.s, KUBO_BLOCK_MAX, false, ret, ret_n);
+	/* File systems report a wrong checksum of their own as EBADMSG. */
+	if (r == -EIO || r == -EBADMSG || (r == -EFBIG && kubo_disk_read_back_file(&file) == 1))
+		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
+	return r < 0 ? err_sys(e, r, "cannot read a block in %s", repository->s) : 0;
+}
+
 int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t **ret,
 		   size_t *ret_n, struct err *e)
 {
 	uint8_t *data = NULL;
-	struct path file;
 	size_t n = 0;
-	int r = find_block_file(repository, cid, &file);
+	int r = read_unchecked(repository, cid, &data, &n, e);
 
 	if (r == 0)
-		r = read_file(file.s, KUBO_BLOCK_MAX, false, &data, &n);
-	/* File systems report a wrong checksum of their own as EBADMSG. */
-	if (r == -EIO || r == -EBADMSG || (r == -EFBIG && kubo_disk_read_back_file(&file) == 1))
-		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
-	if (r < 0)
-		return err_sys(e, r, "cannot read a block in %s", repository->s);
-	r = kubo_damage_check(cid, data, n, e);
+		r = kubo_damage_check(cid, data, n, e);
 	if (r < 0) {
 		free(data);
 		return r;
@@ -270,17 +280,59 @@ bool kubo_disk_discard(const struct path *repository, const struct cid *cid)
 	return true;
 }
 
+/* Handles a block that was found damaged. A file that stays may have been replaced by an intact
+ * one. */
+static int discard_or_read_again(const struct path *repository, const struct cid *cid,
+				 uint8_t **ret, size_t *ret_n)
+{
+	return kubo_disk_discard(repository, cid)
+		   ? -ENOENT
+		   : kubo_disk_read(repository, cid, ret, ret_n, NULL);
+}
+
 int kubo_disk_read_or_discard(const struct path *repository, const struct cid *cid, uint8_t **ret,
 			      size_t *ret_n)
 {
 	const int r = kubo_disk_read(repository, cid, ret, ret_n, NULL);
 
-	if (r != -EIO)
-		return r;
-	/* A file that stays may have been replaced by an intact one. */
-	return kubo_disk_discard(repository, cid)
-		   ? -ENOENT
-		   : kubo_disk_read(repository, cid, ret, ret_n, NULL);
+	return r == -EIO ? discard_or_read_again(repository, cid, ret, ret_n) : r;
+}
+
+/* ---- several blocks at once ---- */
+
+static void read_group(const struct path *repository, struct kubo_disk_block *blocks, size_t n)
+{
+	struct cid_block_check checks[GROUP_MAX];
+	size_t n_read = 0, n_noted = 0;
+
+	for (struct kubo_disk_block *block = blocks; block < blocks + n; block++) {
+		block->data = NULL;
+		block->n = 0;
+		block->status =
+		    read_unchecked(repository, &block->cid, &block->data, &block->n, NULL);
+		if (block->status == 0)
+			checks[n_read++] =
+			    (struct cid_block_check){ &block->cid, block->data, block->n };
+	}
+	cid_block_check_many(checks, n_read);
+	for (struct kubo_disk_block *block = blocks; block < blocks + n; block++) {
+		if (block->status == 0)
+			block->status =
+			    kubo_damage_note_check(&block->cid, checks[n_noted++].is_damaged, NULL);
+		if (block->status != -EIO)
+			continue;
+		free(block->data);
+		block->data = NULL;
+		block->n = 0;
+		block->status =
+		    discard_or_read_again(repository, &block->cid, &block->data, &block->n);
+	}
+}
+
+void kubo_disk_read_many(const struct path *repository, struct kubo_disk_block *blocks, size_t n)
+{
+	for (size_t i = 0; i < n; i += GROUP_MAX)
+		read_group(repository, blocks + i, n - i < GROUP_MAX ? n - i : GROUP_MAX);
 }
 
 /* ---- reading blocks back ---- */

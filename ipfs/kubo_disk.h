@@ -63,6 +63,18 @@ bool kubo_disk_discard(const struct path *repository, const struct cid *cid);
 int kubo_disk_read_or_discard(const struct path *repository, const struct cid *cid, uint8_t **ret,
 			      size_t *ret_n);
 
+/* A block for kubo_disk_read_many. The caller sets @cid, and frees @data. */
+struct kubo_disk_block {
+	struct cid cid;
+	int status;
+	uint8_t *data; /* NULL unless @status is 0 */
+	size_t n;
+};
+
+/* Does the same as kubo_disk_read_or_discard for each of the @n blocks, but hashes them together.
+ * That is fastest for a multiple of SHA256_MANY blocks (types/sha256_many.h). */
+void kubo_disk_read_many(const struct path *repository, struct kubo_disk_block *blocks, size_t n);
+
 /* Drops the file of the block @cid from the page cache, and lets the kernel begin to read it from
  * the disk. The cache can show bytes that the disk has lost. Only a synced file is dropped. */
 void kubo_disk_reload(const struct path *repository, const struct cid *cid);

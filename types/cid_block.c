@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "types/hash.h"
+#include "types/sha256_many.h"
 #include "util/base_enc.h"
 #include "util/container.h"
 #include "util/varint.h"
@@ -124,6 +125,46 @@ bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n)
 	       (digest_len > computed_len || memcmp(computed, digest, digest_len) != 0);
 }
 
+/* Returns the digest in @cid if that is a complete one of SHA-256, and otherwise NULL. */
+static const uint8_t *find_sha256(const struct cid *cid)
+{
+	uint64_t function;
+	const size_t n = read_multihash(cid, &function);
+
+	return function == MULTIHASH_SHA2_256 && n == HASH_SHA256_BYTES ? cid->bytes + cid->len - n
+									: NULL;
+}
+
+void cid_block_check_many(struct cid_block_check *checks, size_t n)
+{
+	struct sha256_message messages[4 * SHA256_MANY];
+	struct {
+		const uint8_t *expected;
+		bool *is_damaged;
+	} pending[ARRAY_LEN(messages)];
+	size_t n_pending = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		struct cid_block_check *check = &checks[i];
+		const uint8_t *expected = find_sha256(check->cid);
+
+		if (expected) {
+			pending[n_pending].expected = expected;
+			pending[n_pending].is_damaged = &check->is_damaged;
+			messages[n_pending++] = (struct sha256_message){ check->data, check->n };
+		} else {
+			check->is_damaged = cid_block_is_damaged(check->cid, check->data, check->n);
+		}
+		if (n_pending < ARRAY_LEN(messages) && i + 1 < n)
+			continue;
+		sha256_many(messages, n_pending);
+		for (size_t k = 0; k < n_pending; k++)
+			*pending[k].is_damaged =
+			    memcmp(messages[k].digest, pending[k].expected, HASH_SHA256_BYTES) != 0;
+		n_pending = 0;
+	}
+}
+
 bool cid_block_can_check(const struct cid *cid)
 {
 	uint8_t digest[HASH_DIGEST_MAX];
@@ -135,20 +176,32 @@ bool cid_block_can_check(const struct cid *cid)
 	       hash_digest(function, "", 0, digest) > 0;
 }
 
+static void build_cid(uint64_t codec, uint64_t function, const uint8_t *digest, size_t n,
+		      struct cid *ret)
+{
+	size_t at = 0;
+
+	ret->bytes[at++] = 1;
+	at += varint_put(ret->bytes + at, codec);
+	at += varint_put(ret->bytes + at, function);
+	at += varint_put(ret->bytes + at, n);
+	memcpy(ret->bytes + at, digest, n);
+	ret->len = (uint16_t)(at + n);
+}
+
 bool cid_of_empty_block(const struct cid *like, struct cid *ret)
 {
 	uint8_t empty[DIGEST_MAX];
 	uint64_t function;
 	const size_t n = read_multihash(like, &function);
-	size_t at = 0;
 
 	if (!find_empty_digest(function, n, empty))
 		return false;
-	ret->bytes[at++] = 1;
-	ret->bytes[at++] = CODEC_RAW;
-	at += varint_put(ret->bytes + at, function);
-	at += varint_put(ret->bytes + at, n);
-	memcpy(ret->bytes + at, empty, n);
-	ret->len = (uint16_t)(at + n);
+	build_cid(CODEC_RAW, function, empty, n, ret);
 	return true;
+}
+
+void cid_of_sha256(uint64_t codec, const uint8_t *digest, struct cid *ret)
+{
+	build_cid(codec, MULTIHASH_SHA2_256, digest, HASH_SHA256_BYTES, ret);
 }

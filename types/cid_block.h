@@ -18,9 +18,23 @@ const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
  * failure leaves. */
 bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n);
 
+/* The arguments and the result of cid_block_is_damaged. */
+struct cid_block_check {
+	const struct cid *cid;
+	const void *data;
+	size_t n;
+	bool is_damaged;
+};
+
+/* Sets is_damaged in each of the @n checks, but hashes their blocks together (sha256_many.h). */
+void cid_block_check_many(struct cid_block_check *checks, size_t n);
+
 /* Returns whether cid_block_is_damaged notices any change of the block @cid. */
 bool cid_block_can_check(const struct cid *cid);
 
 /* Builds the CID of the empty raw block, with the hash function and digest length of the CID @like.
  * Returns false if pinfs does not know the digest of empty input for that function and length. */
 bool cid_of_empty_block(const struct cid *like, struct cid *ret);
+
+/* Builds the same CID as cid_of_block, for a block whose SHA-256 @digest is known. */
+void cid_of_sha256(uint64_t codec, const uint8_t *digest, struct cid *ret);

@@ -1,7 +1,7 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
 foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'holes_review', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
-                  'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
+                  'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_many', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_local_listener', 'no_copies_keep', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',

@@ -1,10 +1,12 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
 #include "tests/lib/folder.h"
+#include "util/base_enc.h"
 
 /* As Kubo 0.40.1 has stored "block one". */
 #define SHARD "blocks/RA"
@@ -209,4 +211,71 @@ TEST_WITH(reading_back_discards_damaged_files_and_skips_the_quarantine, make_own
 	assert_true(folder_has(*state, KUBO_DISK_QUARANTINE NAME));
 	assert_int_equal(0, kubo_disk_read_back(&blocks, &never, &counting));
 	assert_int_equal(0, counting.n_damaged + discarding.n_damaged);
+}
+
+/* ---- several blocks at once ---- */
+
+#define MANY 100
+
+enum file_state {
+	INTACT,
+	DAMAGED,
+	ABSENT,
+	FILE_STATES
+};
+
+static void put_file_of(const char *folder, const struct cid *cid, const char *text)
+{
+	struct buf key = BUF_INIT(0);
+	char shard[16], name[128];
+	size_t n;
+	const uint8_t *hash = cid_multihash(cid, &n);
+
+	assert_int_equal(0, base32_upper_encode(&key, hash, n));
+	snprintf(shard, sizeof(shard), "blocks/%.2s", (const char *)key.data + key.len - 3);
+	snprintf(name, sizeof(name), "%s/%.*s.data", shard, (int)key.len, (const char *)key.data);
+	assert_int_equal(0, path_mkdirs(path_in(folder, shard).s, 0700, NULL));
+	folder_put(folder, name, text);
+	buf_deinit(&key);
+}
+
+static void read_many(const char *folder, int status_of_damaged)
+{
+	static struct kubo_disk_block blocks[MANY];
+	const int expected[FILE_STATES] = { [DAMAGED] = status_of_damaged, [ABSENT] = -ENOENT };
+	const struct path repository = path_in(folder, ".");
+	char texts[MANY][32];
+
+	for (size_t i = 0; i < MANY; i++) {
+		snprintf(texts[i], sizeof(texts[i]), "block %zu", i);
+		cid_of_block(CODEC_RAW, texts[i], strlen(texts[i]), &blocks[i].cid);
+		if (i == DAMAGED)
+			assert_int_equal(
+			    0, cid_parse(CID_BLAKE2, strlen(CID_BLAKE2), &blocks[i].cid, NULL));
+		if (i % FILE_STATES != ABSENT)
+			put_file_of(folder, &blocks[i].cid,
+				    i % FILE_STATES == INTACT ? texts[i] : "wrong");
+	}
+	kubo_damage_add(&blocks[INTACT].cid, KUBO_DAMAGE_WRONG, NULL);
+	kubo_disk_read_many(&repository, blocks, MANY);
+	for (size_t i = 0; i < MANY; i++) {
+		assert_int_equal(expected[i % FILE_STATES], blocks[i].status);
+		assert_int_equal(i % FILE_STATES == DAMAGED,
+				 kubo_damage_find(&blocks[i].cid, NULL) < 0);
+		if (i % FILE_STATES == INTACT) {
+			assert_int_equal(strlen(texts[i]), blocks[i].n);
+			assert_memory_equal(texts[i], blocks[i].data, blocks[i].n);
+		} else {
+			assert_null(blocks[i].data);
+		}
+		free(blocks[i].data);
+		kubo_damage_forget(&blocks[i].cid);
+	}
+}
+
+TEST_WITH(each_of_many_blocks_gets_the_result_that_it_would_get_alone, folder_make, folder_remove)
+{
+	read_many(*state, -EIO);
+	folder_put(*state, "created-by-pinfs", "");
+	read_many(*state, -ENOENT);
 }

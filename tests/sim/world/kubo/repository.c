@@ -92,6 +92,17 @@ WRAP("kubo_disk_read_or_discard",
 						: wrapped_read(repository, cid, ret, ret_n, NULL);
 }
 
+WRAP("kubo_disk_read_many", void wrapped_read_many(const struct path *repository,
+						   struct kubo_disk_block *blocks, size_t n))
+{
+	for (struct kubo_disk_block *block = blocks; block < blocks + n; block++) {
+		block->data = NULL;
+		block->n = 0;
+		block->status =
+		    wrapped_read_or_discard(repository, &block->cid, &block->data, &block->n);
+	}
+}
+
 WRAP("kubo_disk_size", int64_t wrapped_size(const struct path *repository, const struct cid *cid))
 {
 	const struct buf *file = node_block(own_node(), cid);
