@@ -282,7 +282,7 @@ static void on_pinned(void *arg, int status, const struct err *e)
 	op->owns_pin = true;
 	op->is_unpinned = false;
 	ops_adapt_slots(op->tracker, 0);
-	repo_space_note_pinned(op);
+	admission_note_pinned(op);
 	/* A failure of Kubo's disk during the fetch may have destroyed blocks. */
 	if (op->disk_epoch != sync_failure_epoch())
 		require_check(op);
@@ -564,7 +564,7 @@ static void start_walk(struct op *op)
 
 static void start_pinning(struct op *op)
 {
-	const enum admission admission = op->kind == OP_PIN ? repo_space_admit(op) : ADMIT_FETCH;
+	const enum admission admission = op->kind == OP_PIN ? admission_decide(op) : ADMIT_FETCH;
 	bool walks;
 
 	if (admission == ADMIT_LATER) {

@@ -28,7 +28,7 @@
  *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
  *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
  *     failed.
- *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
+ *   - Kubo returns an error, or has no space (admission.h): the attempt has failed.
  *   - Blocks are missing or bad: the attempt fetches and checks all others, and fails with a
  *     partial copy (partial.h). Its retries skip step 3 if this peer has had all the holes. If the
  *     copy can get no frame, an attempt removes the pin that it has made, since an incomplete pin

@@ -40,7 +40,7 @@ struct tracker_frames {
 	struct err error;  /* the first one */
 	bool is_complete;  /* No copy was left that needs a frame. */
 	int64_t resume_ms; /* After an error, the next pass waits until this monotonic time. */
-	bool has_unpinned; /* A collection can free space again. repo_space.c resets this. */
+	bool has_unpinned; /* A collection can free space again. admission.c resets this. */
 
 	/* The collection that waits, if @done is set. */
 	frames_done_fn done;

@@ -105,10 +105,10 @@ enum fetch_limit {
 	FETCH_STOPPED, /* The space ran out during the fetch, so the call was cancelled. */
 };
 
-/* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
+/* The disk space accounting of one attempt to pin, which admission.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	/* The key under which repo_space.c remembers that Kubo had no space for the content.
+	/* The key under which admission.c remembers that Kubo had no space for the content.
 	 * Normally the key is a hash of the CID. But each edit of a folder in files/ produces a new
 	 * CID. With a new key each time, Kubo would try again after each edit to fetch a folder
 	 * that is too large. So for content in files/, the key is derived from the pin's name: the

@@ -203,13 +203,13 @@ static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn,
 	op->want = want;
 	op->lane = lane;
 	op->is_retry = status.status == STATUS_PIN_ERROR;
-	repo_space_describe(op, &tracker->pin);
+	admission_describe(op, &tracker->pin);
 	if (!backlog && op->folder != 0 && !op->is_present && op->proof == PROOF_NONE &&
 	    status.rank < RANK_FAILED &&
 	    backlogs_add(&tracker->queue.backlogs, txn, op->folder, serial, &tracker->pin))
 		turn = TURN_IN_BACKLOG;
 	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
-	else if (has_running_call(tracker, &op->cid) || repo_space_must_wait(op) ||
+	else if (has_running_call(tracker, &op->cid) || admission_must_wait(op) ||
 		 awaits_rescue(op, txn, &status) ||
 		 (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		turn = TURN_WAITS;

@@ -1,6 +1,6 @@
 /*
  * The rules for the space of Kubo's repository, as pure functions that any thread may call.
- * repo_space.c applies them.
+ * admission.c and repo_gc.c apply them.
  *
  * A repository that pinfs created is *guarded*. These limits apply to it:
  *   - Pinning stops when the repository's size reaches Kubo's setting Datastore.StorageMax.

@@ -1,5 +1,5 @@
 /* Implements the functions of tracker.h through which other layers ask for space in Kubo, and about
- * its collections. repo_space.c does the work. */
+ * its collections. admission.c and repo_gc.c do the work. */
 #include <errno.h>
 
 #include "cluster/tracker/tracker_internal.h"

@@ -56,7 +56,7 @@ void tracker_tick(struct tracker *tracker)
 	kubo_monitor_probe_lock(tracker, tracker->space.gc.is_running);
 	lost_pins_tick(tracker);
 	partial_tick(tracker);
-	repo_space_enforce(tracker);
+	admission_enforce(tracker);
 	sources_supply_empty_block(tracker);
 	interrupt_stalled_pins(tracker);
 	command_watch_poll(tracker);
@@ -107,7 +107,7 @@ static void on_kubo_path(struct tracker *tracker)
 static const struct kubo_monitor_events monitor_events = {
 	.available = on_kubo_available,
 	.path_answered = on_kubo_path,
-	.size_answered = repo_space_note_size,
+	.size_answered = admission_note_size,
 };
 
 /* ---- changes of the pinset ---- */
@@ -182,7 +182,7 @@ static void on_last_reference(struct tracker *tracker)
 	ops_deinit(tracker);
 	partial_deinit(tracker);
 	round_deinit(tracker);
-	repo_space_deinit(tracker);
+	repo_gc_deinit(tracker);
 	queue_deinit(tracker);
 	keep_deinit(tracker);
 	pin_deinit(&tracker->pin);
@@ -207,14 +207,15 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	pthread_mutex_init(&tracker->lock, NULL);
 	store_info_read(opt->store, &info);
 
-	runtime_init(tracker, on_work, repo_space_forget_miss, on_last_reference);
+	runtime_init(tracker, on_work, admission_forget_miss, on_last_reference);
 	keep_init(tracker, info.next_serial);
 	ops_init(tracker);
 	results_init(tracker);
 	disk_check_init(tracker);
 	rescue_init(tracker);
 	round_init(tracker, info.generation);
-	repo_space_init(tracker);
+	repo_gc_init(tracker);
+	admission_init(tracker);
 	recheck_init(tracker);
 	scrub_init(tracker);
 	sources_init(tracker);
@@ -249,7 +250,8 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	kubo_monitor_stop(tracker);
 	command_watch_stop(tracker);
 	disk_check_stop(tracker);
-	repo_space_stop(tracker);
+	tracker_gc_cancel(tracker);
+	admission_stop(tracker);
 	rescue_continue(tracker);
 	frames_continue(tracker);
 	runtime_close_timer(&tracker->runtime.work);
@@ -364,7 +366,7 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 		return;
 	scrub_problems(tracker, problems);
 	lost_pins_problems(tracker, problems);
-	repo_space_problems(tracker, problems);
+	repo_gc_problems(tracker, problems);
 	tracker_kubo(tracker, &kubo);
 	disk_check_problems(kubo.agent, problems);
 	if (kubo.asked && !kubo.up)

@@ -18,7 +18,9 @@
  *   rescue.c         restores the pins of all that is kept
  *   round.c          compares the whole pinset with Kubo
  *   frames.c         protects the blocks around holes, so that collections work
- *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
+ *   repo_space.c     measures Kubo's repository and its disk
+ *   repo_gc.c        collects garbage
+ *   admission.c      keeps pins from filling the disk
  *   room_requests.c  answers those who ask for space
  *   copy_check.c     hashes and heals one copy
  *   recheck.c        checks copies that count already

@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "cluster/tracker/admission.h"
 #include "cluster/tracker/attempt.h"
 #include "cluster/tracker/command_watch.h"
 #include "cluster/tracker/disk_check.h"
