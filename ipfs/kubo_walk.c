@@ -11,9 +11,8 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-#define STEPS_MAX 256 /* The blocks that one walk has taken at a time. */
-#define JOB_BLOCKS 64
-#define JOB_BYTES ((uint64_t)4 << 20)
+#define STEPS_MAX 256                 /* The blocks that one walk has taken at a time. */
+#define JOB_BYTES ((uint64_t)4 << 20) /* These are 16 usual leaves, which are hashed together. */
 #define LOCAL_REQUESTS_MAX 8
 /* All walks of a client together have this many requests for other nodes. But each can have one. */
 #define REMOTE_REQUESTS_MAX 128

@@ -19,29 +19,37 @@ static bool has_read_leaf(const struct step *step, const struct cid *cid)
 	       dag_links_next(&links, &link) == 0;
 }
 
-/* A file that is as large as its whole subtree has no links. */
-static void read_file(struct step *step, const struct path *repository, struct known_leaves *leaves)
+/* Returns whether a fetch need not read the block @cid of @step. A file that is as large as its
+ * whole subtree has no links. */
+static bool has_found_leaf(const struct step *step, const struct cid *cid)
 {
 	const struct walk_block *block = step->block;
-	struct cid cid;
 
-	walk_block_cid(block, &cid);
-	if (step->owner->opt.purpose == KUBO_WALK_FIND && !block->is_of_base && block->size > 0 &&
-	    kubo_disk_size(repository, &cid) == (int64_t)block->size) {
-		step->status = 0;
-		step->n = block->size;
-		return;
-	}
-	step->status = kubo_disk_read_or_discard(repository, &cid, &step->data, &step->n);
-	step->was_lost = step->status == -ENOENT && kubo_damage_find(&cid, NULL) < 0;
+	return step->owner->opt.purpose == KUBO_WALK_FIND && !block->is_of_base &&
+	       block->size > 0 &&
+	       kubo_disk_size(&step->owner->repository, cid) == (int64_t)block->size;
+}
+
+/* Gives @step the result of reading its @file. */
+static void take_file(struct step *step, const struct kubo_disk_block *file,
+		      struct known_leaves *leaves)
+{
+	const struct walk_block *block = step->block;
+	const struct path *repository = &step->owner->repository;
+	const struct cid *cid = &file->cid;
+
+	step->status = file->status;
+	step->data = file->data;
+	step->n = file->n;
+	step->was_lost = step->status == -ENOENT && kubo_damage_find(cid, NULL) < 0;
 	if (!is_check(step->owner) || block->is_of_base || block->is_leaf)
 		return;
 	if (step->status < 0)
-		step->was_leaf = known_leaves_have(leaves, &cid) ||
+		step->was_leaf = known_leaves_have(leaves, cid) ||
 				 (block->size > 0 &&
-				  kubo_disk_damaged_size(repository, &cid) == (int64_t)block->size);
-	else if (has_read_leaf(step, &cid))
-		known_leaves_add(leaves, &cid);
+				  kubo_disk_damaged_size(repository, cid) == (int64_t)block->size);
+	else if (has_read_leaf(step, cid))
+		known_leaves_add(leaves, cid);
 }
 
 void kubo_walk_run_job(uv_work_t *work)
@@ -49,14 +57,25 @@ void kubo_walk_run_job(uv_work_t *work)
 	struct job *job = container_of(work, struct job, work);
 	const struct walk_call *call = job->owner;
 	struct known_leaves leaves = { .folder = call->opt.data_folder };
-	struct cid cid;
+	struct kubo_disk_block files[JOB_BLOCKS];
+	struct step *readers[JOB_BLOCKS];
+	size_t n = 0;
 
-	list_each_entry (const struct step, step, &job->steps, link) {
-		walk_block_cid(step->block, &cid);
+	list_each_entry (struct step, step, &job->steps, link) {
+		struct cid *cid = &files[n].cid;
+
+		walk_block_cid(step->block, cid);
+		if (has_found_leaf(step, cid)) {
+			step->status = 0;
+			step->n = step->block->size;
+			continue;
+		}
 		if (is_check(call) && !step->block->is_of_base)
-			kubo_disk_reload(&call->repository, &cid);
+			kubo_disk_reload(&call->repository, cid);
+		readers[n++] = step;
 	}
-	list_each_entry (struct step, step, &job->steps, link)
-		read_file(step, &call->repository, &leaves);
+	kubo_disk_read_many(&call->repository, files, n);
+	for (size_t i = 0; i < n; i++)
+		take_file(readers[i], &files[i], &leaves);
 	known_leaves_close(&leaves);
 }

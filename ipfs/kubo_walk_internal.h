@@ -7,6 +7,7 @@
 
 /* All walks of a client together have this many jobs in libuv's pool, which others need too. */
 #define JOBS_MAX 2
+#define JOB_BLOCKS 64 /* the most steps in a job */
 
 /* Where a block is looked for. */
 enum source {
