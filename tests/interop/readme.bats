@@ -39,27 +39,32 @@ same_pinsets() {
 @test "the examples of the README work in order" {
 	page_open README.md
 
-	stage "the second machine stores the folder too, and the web page answers"
-	type_until 'CID='
-	wait_for 30 same_pinsets
-	wait_for 30 kubo_has_all bob
-	at alice 'curl -sf -H "Accept: text/html" http://127.0.0.1:9094/ | grep -i "<title>"'
-
-	stage "the CID is pinned, and is in the backup of the pins"
+	stage "the web page answers, the CID is pinned, and it is in the backup of the pins"
 	type_until 'rm pins/'
-	prints alice 'cat files/hello' hello
+	at alice 'curl -sf -H "Accept: text/html" http://127.0.0.1:9094/ | grep -i "<title>"'
 	at alice 'grep -F "$CID" ~/pins.json'
 	wait_for 30 kubo_has_all alice
 
-	stage "it is unpinned, and after the reset the other pins return from the second machine"
+	stage "it is unpinned, and the restore brings it back"
 	type_until 'rm -r state'
-	at alice '[ ! -e "pins/$CID.json" ] && sort state/export >~/before-reset'
+	at alice '[ ! -e "pins/$CID.json" ]'
+	type_until archive/save
+	at alice 'cmp ~/pins.json state/export'
+
+	stage "the second machine stores the pin and the folder too"
+	type_rest
 	wait_for 30 same_pinsets
-	type_until state/import
+	wait_for 30 kubo_has_all bob
+
+	stage "in a cluster, the pins return from the second machine after a reset"
+	at alice 'cp state/export ~/pins.json && rm "pins/$CID.json" && sort state/export >~/before-reset'
+	wait_for 30 same_pinsets
+	at alice 'rm -r state'
+	wait_for 60 prints alice 'cat health/ready' 1
 	at alice 'ls backups/*.json && sort state/export | cmp - ~/before-reset'
 
-	stage "the restore brings all pins back, on both machines"
-	type_rest
+	stage "a restore brings all pins back, on both machines"
+	at alice 'cp ~/pins.json state/import'
 	at alice 'diff <(sort ~/pins.json) <(sort state/export) && grep -x bread files/notes/list.txt'
 	wait_for 30 same_pinsets
 	wait_for 30 kubo_has_all bob

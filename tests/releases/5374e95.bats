@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The examples in the README and the manual of release 5374e95 (0.1.0) work with this build, as they were printed.
 # Only CIDs, peer IDs, addresses, and folders outside of the home folder are replaced; "host:" becomes a local folder.
-# "..." is added to the output where it has times, versions, or texts of errors, which NEWS.md allows to change.
+# "..." is added to the output where it has times, versions, or texts of errors, which are allowed to change.
 #
 # Not typed:
 # - ./run, ./test, meson and systemctl, which build and install: tests/package runs them.

@@ -6,6 +6,7 @@
 #   keeps its variables and its working folder, and refuses variables that were never set.
 # - The lines after a command are its whole output, in which "..." stands for any text within a line. Two spaces
 #   also stand for a line end, because ls prints columns only to a terminal.
+# - A block of the language "sh" has commands of alice without prompts, and one of "text" the output of the last command.
 # - A command is repeated until it has that output only if its comment says "few seconds".
 # - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run.
 # - The shortened invitation of ./run --join stands for the one that a command has printed last.
@@ -116,17 +117,19 @@ type_command() {
 # page_open PAGE [HEADING]: reads the commands of the page, or those between that heading and the next one. The next two
 # functions run them in order.
 page_open() {
-	local line inside='' begun='' prompt='^(alice|bob|carol|dave)\$ (.*)'
+	local line inside='' begun='' language='' prompt='^(alice|bob|carol|dave)\$ (.*)'
 	typists=() commands=() outputs=() next=0
 	while IFS= read -r line; do
 		line=${line//\/mnt\//${disks:-/mnt}/}
 		if [[ $line == '```'* ]]; then
-			inside=$((!inside)) begun=
+			inside=$((!inside)) begun='' language=${line:3}
 		elif [ "$inside" != 1 ] || [ -z "$line" ]; then
 			continue
+		elif [ "$language" = sh ]; then
+			typists+=(alice) commands+=("$line") outputs+=('')
 		elif [[ $line =~ $prompt ]]; then
 			typists+=("${BASH_REMATCH[1]}") commands+=("${BASH_REMATCH[2]}") outputs+=('') begun=1
-		elif [ -n "$begun" ]; then
+		elif [ -n "$begun" ] || [ "$language" = text ]; then
 			outputs[-1]+=${outputs[-1]:+$'\n'}$line
 		else
 			echo "$1 has an example without the prompt of alice or bob: $line"
