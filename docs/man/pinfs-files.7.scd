@@ -25,9 +25,10 @@ Each stored state of it is a *version*. A new version keeps the options of the
 pin, even after *mv*. Other new names get the defaults.
 
 _files_ is a link to _.files/_, so that *cp -a*, *rsync -a*, *tar*, *find* and
-*du* of the whole mount do not read the content. *To back up the content, give
-rsync the path files/ with its slash, and give tar, restic or borg the
-folder .files.* Otherwise they save only the link.
+*du* of the whole mount do not read the content. *To copy the content, give
+rsync the path files/ with its slash, and give tar, restic or borg the folder
+.files.* Otherwise they save only the link. For a complete backup, see
+_archive/_ in *pinfs-tree*(7).
 
 Programs that follow links, such as *zip -r*, do read the content. So the link
 is not listed on a peer that has named pins, none of them made in _files/_, and
@@ -69,6 +70,9 @@ is cut short.
 A file or folder in _status/damaged_ is *missing*. It is *lost* once each other
 peer has said that it lacks the content, was removed, or has been silent while
 this peer has run for *fuse.versions_days*. Content that returns still heals it.
+
+Kubo cannot pin a version that lacks blocks, so *ipfs pin ls* may show another
+CID, which protects the remaining blocks.
 
 A missing entry can be removed, renamed and replaced. The following calls fail,
 so that no program destroys its backup. They give EIO within a second, or time
@@ -163,14 +167,19 @@ The old name keeps its choice too, for the earlier versions, unless the peer has
 256 choices. A copy, or content that is moved onto an existing name, inherits no
 choice.
 
+If you move a file into a folder that other peers hold, its former holders keep
+it until one of those peers has it. A renamed folder keeps its old pin until the
+new name is stored.
+
 ## Waiting for the cluster
 
 *sync files/NAME* stores the name at once. It waits until a holder, which can be
 this peer, has all earlier changes on its disk, or it returns the reason why
 that is not possible. Just after another peer has become unreachable, it can
-take 5 seconds longer. _status/files_ lists the name until another peer has it,
-unless only one copy is wanted. *sync files/* waits for all names.
-Older files can be missing on the holder, but only if this peer lacks them too.
+take 5 seconds longer. If no holder receives the pin, it fails after
+*pin_timeout*. _status/files_ lists the name until another peer has it, unless
+only one copy is wanted. *sync files/* waits for all names. Older files can be
+missing on the holder, but only if this peer lacks them too.
 
 Reading _files/NAME~stored_ does the same and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
@@ -286,7 +295,7 @@ Otherwise a version normally has *stamps*, which say when each entry was
 written, and so do all later versions of that folder. Each such version has a
 CID of its own, even if only *mv* has made it. Files keep their CIDs, and so do
 subfolders that have not changed since they were first stored. Kubo, its gateway
-and earlier releases read these versions as usual. Stamps contain no names of
+and builds before 0.2.0 read these versions as usual. Stamps contain no names of
 peers or machines.
 
 # SEVERAL PEERS
@@ -417,8 +426,8 @@ _NAME~abcd1234_, and _health/problems_ has the commands that resolve this. If
 you change or move that version, it becomes a folder of its own. The main causes
 are:
 
-- *fuse.merge* is off, or *ipfs-cluster-service* or an earlier release has made
-  one of the versions.
+- *fuse.merge* is off, or *ipfs-cluster-service* or a build without that setting
+  has made one of the versions.
 - The versions began as different folders, and one of them without stamps.
 - No holder of one of the versions can merge, or the merge needs content that a
   machine may still bring. This is reported after 5 minutes.
@@ -434,9 +443,8 @@ start, and after it has lost or regained its connection. A folder remembers its
 last 128 writers. If a peer changes the folder while it is away for longer than
 that, no change is lost, but the merge can bring back removed files, or make
 needless conflict copies. That also affects what other peers change before they
-have that merge, and a folder with more writers that an earlier release changes
-or merges. If the folder was also renamed, and an earlier release or more than
-32 peers had created it, both names can stay as separate folders.
+have that merge. If the folder was also renamed, and more than 32 peers had
+created it, both names can stay as separate folders.
 
 A name without stamps can disappear if one peer renames it, and another one
 changes or removes it before it learns of that. With *fuse.merge*, that concerns
@@ -472,9 +480,9 @@ the first of these rules that tells them apart decides which one joins:
   _peers/add_.
 . It has had the secret for the shorter time.
 
-*ipfs-cluster-service* and earlier releases never rename their folders. A peer
-that has always been alone joins such a peer if it was given an address, or
-finds that peer by mDNS at its first start.
+*ipfs-cluster-service* never renames its folders. A peer that has always been
+alone joins such a peer if it was given an address, or finds that peer by mDNS
+at its first start.
 
 # EARLIER VERSIONS
 
@@ -557,7 +565,7 @@ back, for a day or until you write *folders_vanished* to _health/dismiss_.
 Records are not in _pins/_, _by-name/_, _ipfs/kept_ or a dump. They survive
 imports, *rm -r state* and a change of the consensus mode. While a CID has a
 record, a direct pin of it fails, because Kubo pins it recursively. Peers
-without copies or without *fuse.keep_records*, earlier releases and
+without copies or without *fuse.keep_records*, builds before 0.2.0 and
 *ipfs-cluster-service* keep no records.
 
 ## All folders at one time

@@ -80,7 +80,8 @@ files of that user.
 
 *--on-demand*
 	Set *fuse.on_demand* in _service.json_, at a start or with *--init*. The
-	peer then holds no copies, and fetches only what is read.
+	peer then holds only the names with *yes* in _status/keep_, and fetches
+	other content when it is read.
 
 *--bootstrap* _ADDR_
 	Connect to the peer at _ADDR_, such as _/ip4/192.0.2.7/tcp/9096/p2p/ID_, and
@@ -94,7 +95,7 @@ files of that user.
 
 *--no-mount*
 	Run only with the HTTP interfaces and the web page, for places where FUSE
-	is not permitted.
+	is not permitted. The backups of _archive/_ need a mount.
 
 *--check*
 	Check all that a start with the same options needs, and print a line for
@@ -202,8 +203,8 @@ in an existing _service.json_.
 
 *-o write=*_GROUP_
 	Let this group change _pins/_, _files/_, _status/_ and _batch_, write to
-	_gc_, _release_ and _scrub_ in _ipfs/_, and write to _add_, _remove_,
-	_repin_, _balance_ and _maintenance_ in _peers/_.
+	_health/dismiss_, to _gc_, _release_ and _scrub_ in _ipfs/_, and to _add_,
+	_remove_, _repin_, _balance_ and _maintenance_ in _peers/_.
 
 *-o backup=*_GROUP_
 	Let this group read and write _state/_ and _backups/_, and read _audit_.
@@ -299,9 +300,7 @@ this work still writes:
 
 - a scrub, an expiry, the end of a record, and the retry of a failed pin;
 - a few notes a day about the other peers;
-- Kubo's IPNS record, a minute after its start and then daily. A repository of
-  an earlier release writes it every four hours, unless you run *ipfs config
-  Ipns.RepublishPeriod 24h*.
+- Kubo's IPNS record, a minute after its start and then daily.
 
 After ten seconds without a change or use, the peer does its periodic work only
 every ten seconds, and so notices a crash of Kubo later. In raft mode, it still
@@ -466,6 +465,9 @@ _lmdb/files/log/_
 _lmdb/files/writers_
 	This file has the last stamps that this peer has given to versions. Losing
 	it, or restoring an older copy, does no harm.
+
+_lmdb/choices_
+	This file has the choices of _status/keep_.
 
 _lmdb/import.json_
 	This is the last dump that was accepted.

@@ -141,7 +141,7 @@ The prefix of the variables is *CLUSTER*.
 	These keys of old configurations count only if _identity.json_ is missing.
 
 *enable_relay_hop* = true [z], *peer_watch_interval* = "5s" and
-*resource_manager* have no effect.
+*resource_manager* have no effect. For relays, see *fuse.relay*.
 
 # SECTION consensus.crdt
 
@@ -314,8 +314,9 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	versions get stamps, and other versions that diverge stay apart.
 
 *on_demand* = false
-	With true, the peer holds no copies. It shows everything, fetches what is
-	read, and keeps what was written on it until other peers have that.
+	With true, the peer holds only the names with *yes* in _status/keep_. It
+	shows everything, fetches what is read, and keeps what was written on it
+	until other peers have that.
 
 *relay* = false (*pinfs --init* and a first start write true)
 	With true, members that cannot reach each other connect through a member
