@@ -10,6 +10,10 @@
 #include "types/version_info.h"
 #include "util/order.h"
 
+/* An import removes a version, and the record of the imported one opens a little later. So a name
+ * counts as removed only if it stays away for longer than this. */
+#define ABSENCE_MS 5000
+
 /* What this peer knows about one name. */
 struct past_name {
 	char folder[NAME_FOLDER_MAX + 1];
@@ -243,6 +247,197 @@ int past_times(const struct store_txn *txn, int64_t now_ms, const atomic_bool *a
 			times[n_distinct++] = times[i];
 	ret->len = n_distinct * sizeof(*times);
 	return 0;
+}
+
+/* ---- the changes ---- */
+
+struct change_search {
+	const struct store_txn *txn;
+	const atomic_bool *abort;
+	past_change_fn each;
+	void *arg;
+	struct pin pin;
+};
+
+/* Follows one name through time. */
+struct name_trail {
+	const struct past_name *name;
+	const struct span *last; /* the latest state so far; NULL if the name does not exist */
+	int64_t absent_ms;       /* since when the name shows nothing after @last, or INT64_MAX */
+	int64_t previous_ms;     /* the time of the last reported change */
+	struct cid_set seen;     /* the versions so far */
+};
+
+/* Appends each time at which @timeline can change the state of its name. Because of is_recorded,
+ * these include the full seconds around a span. */
+static int add_borders(const struct timeline *timeline, struct buf *times)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < timeline->n; i++) {
+		const struct span *span = &timeline->spans[i];
+		const int64_t start_ms = span->record.opened_ms;
+		const int64_t end_ms =
+		    span->until_ms < INT64_MAX - 1000 ? span->until_ms : start_ms;
+		const int64_t borders[] = { start_ms / 1000 * 1000, start_ms, end_ms,
+					    end_ms / 1000 * 1000 + 1000 };
+
+		r = buf_append(times, borders, sizeof(borders));
+	}
+	return r;
+}
+
+static bool is_last_version(const struct name_trail *trail, const struct span *span)
+{
+	return trail->last && bytes_compare(trail->last->record.cid, trail->last->record.cid_len,
+					    span->record.cid, span->record.cid_len) == 0;
+}
+
+/* Returns the state of the name at @time_ms, or NULL. The pinset does not tell that a version had
+ * another name, or was removed for a while. So for a version with records, the pinset only
+ * continues a record, as after a handover. */
+static const struct span *find_state(const struct store_txn *txn, const struct name_trail *trail,
+				     int64_t time_ms)
+{
+	const bool has_records = is_recorded(&trail->name->records, time_ms);
+	const struct timeline *timeline =
+	    has_records ? &trail->name->records : &trail->name->pinset;
+	const struct span *span = NULL;
+	struct cid cid;
+
+	for (size_t i = timeline->n; !span && i-- > 0;)
+		if (span_covers(&timeline->spans[i], time_ms))
+			span = &timeline->spans[i];
+	if (!span || has_records || span == trail->last ||
+	    (is_last_version(trail, span) && trail->last->record.state == RECORD_EDITED))
+		return span;
+	record_cid(&span->record, &cid);
+	return records_of_cid(txn, &cid).may_exist ? NULL : span;
+}
+
+/* Returns the kind of the change to the version @pin, or -ENOMEM. */
+static int classify_arrival(struct name_trail *trail, const struct pin *pin)
+{
+	const int was_seen = cid_set_add(&trail->seen, &pin->cid);
+
+	if (was_seen < 0)
+		return was_seen;
+	if (was_seen)
+		return trail->last ? PAST_SET_BACK : PAST_RESTORED;
+	if (trail->last)
+		return PAST_CHANGED;
+	return trail->seen.n == 1 && cid_defined(&pin->pin_update) ? PAST_OLDEST : PAST_ADDED;
+}
+
+/* Reports that the name has the state @span at @time_ms, or with @is_removed that it has lost it.
+ */
+static int report_change(struct change_search *search, struct name_trail *trail,
+			 const struct span *span, bool is_removed, int64_t time_ms)
+{
+	struct past_change change = {
+		.folder = trail->name->folder,
+		.time_ms = trail->absent_ms < time_ms ? trail->absent_ms : time_ms,
+		.complete_ms = time_ms,
+		.previous_ms = trail->previous_ms,
+		.pin = &search->pin,
+		.size_before = trail->last ? trail->last->record.size : 0,
+		.size = is_removed ? 0 : span->record.size,
+	};
+	int r;
+
+	pin_reset(&search->pin);
+	r = record_decode(&span->record, &search->pin);
+	if (r == 0)
+		r = is_removed ? PAST_REMOVED : classify_arrival(trail, &search->pin);
+	if (r < 0)
+		return r;
+	change.kind = (enum past_change_kind)r;
+	trail->previous_ms = change.time_ms;
+	trail->last = is_removed ? NULL : span;
+	trail->absent_ms = INT64_MAX;
+	return search->each(search->arg, &change);
+}
+
+/* Advances @trail to @time_ms. */
+static int follow_name(struct change_search *search, struct name_trail *trail, int64_t time_ms)
+{
+	const struct span *span = find_state(search->txn, trail, time_ms);
+
+	if (!span) {
+		if (trail->last && trail->absent_ms == INT64_MAX)
+			trail->absent_ms = time_ms;
+		return 0;
+	}
+	if (trail->last && !record_has_successor(&trail->last->record) &&
+	    trail->absent_ms < time_ms - ABSENCE_MS) {
+		const int r = report_change(search, trail, trail->last, true, trail->absent_ms);
+
+		if (r < 0)
+			return r;
+	}
+	if (!is_last_version(trail, span))
+		return report_change(search, trail, span, false, time_ms);
+	trail->last = span;
+	trail->absent_ms = INT64_MAX;
+	return 0;
+}
+
+/* A name whose last state has ended was removed, unless it has a present version whose record has
+ * not opened again yet. */
+static int report_last_absence(struct change_search *search, struct name_trail *trail)
+{
+	const struct timeline *pinset = &trail->name->pinset;
+
+	for (size_t i = pinset->n; i-- > 0;) {
+		const struct span *span = &pinset->spans[i];
+
+		if (span->record.state != RECORD_OPEN)
+			continue;
+		if (is_last_version(trail, span))
+			return 0;
+		return report_change(search, trail, span, false, trail->absent_ms + 1000);
+	}
+	return report_change(search, trail, trail->last, true, trail->absent_ms);
+}
+
+static int report_changes_of_name(void *arg, const struct past_name *name)
+{
+	struct change_search *search = arg;
+	struct name_trail trail = { .name = name,
+				    .absent_ms = INT64_MAX,
+				    .previous_ms = INT64_MIN };
+	struct buf borders = BUF_INIT(0);
+	int64_t *times;
+	size_t n;
+	int r = add_borders(&name->records, &borders);
+
+	if (r == 0)
+		r = add_borders(&name->pinset, &borders);
+	times = (void *)borders.data;
+	n = borders.len / sizeof(*times);
+	if (n > 0)
+		qsort(times, n, sizeof(*times), int64_compare);
+	cid_set_init(&trail.seen);
+	for (size_t i = 0; r == 0 && i < n && (r = check_abort(search->abort)) == 0; i++)
+		if (i == 0 || times[i] != times[i - 1])
+			r = follow_name(search, &trail, times[i]);
+	if (r == 0 && trail.last && trail.absent_ms != INT64_MAX)
+		r = report_last_absence(search, &trail);
+	cid_set_deinit(&trail.seen);
+	buf_deinit(&borders);
+	return r;
+}
+
+int past_changes(const struct store_txn *txn, const atomic_bool *abort, past_change_fn each,
+		 void *arg)
+{
+	struct change_search search = { .txn = txn, .abort = abort, .each = each, .arg = arg };
+	int r;
+
+	pin_init(&search.pin);
+	r = each_name(txn, abort, report_changes_of_name, &search);
+	pin_deinit(&search.pin);
+	return r;
 }
 
 /* ---- the dump ---- */

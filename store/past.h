@@ -32,6 +32,36 @@ int past_each(const struct store_txn *txn, int64_t time_ms, const atomic_bool *a
 int past_times(const struct store_txn *txn, int64_t now_ms, const atomic_bool *abort,
 	       struct buf *ret);
 
+enum past_change_kind {
+	PAST_ADDED,
+	PAST_OLDEST, /* The name existed before, but this peer knows no older state. */
+	PAST_CHANGED,
+	PAST_REMOVED,
+	PAST_SET_BACK, /* An earlier state has replaced the state of the name. */
+	PAST_RESTORED, /* A removed name has returned with an earlier state. */
+};
+
+/* The step from one known state of a name to the next. It includes the changes whose own states are
+ * no longer kept. */
+struct past_change {
+	const char *folder;
+	enum past_change_kind kind;
+	/* The name has its old state until just before @time_ms, and the new one at @complete_ms.
+	 */
+	int64_t time_ms, complete_ms;
+	int64_t previous_ms;        /* @time_ms of the name's previous change, or INT64_MIN */
+	const struct pin *pin;      /* the new version, or the removed one */
+	uint64_t size_before, size; /* see version_info.size; 0 where the name does not exist */
+};
+
+/* Receives a change, which is valid during the call. Returns 0, or -errno to end the iteration. */
+typedef int (*past_change_fn)(void *arg, const struct past_change *change);
+
+/* Calls @each for the changes of one name after the other, the oldest change of a name first. New
+ * options or holders are no change. Reads no content. Returns 0 or -errno. */
+int past_changes(const struct store_txn *txn, const atomic_bool *abort, past_change_fn each,
+		 void *arg);
+
 /*
  * Appends the dump whose import sets all folders back to @time_ms. It has:
  * - the present ordinary pins, except those that have taken the name of a folder since then;

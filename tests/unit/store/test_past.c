@@ -281,6 +281,96 @@ RECORDS_TEST(the_pinset_adds_the_times_before_and_after_the_records_of_a_name)
 			   TEN + 3 * MINUTE));
 }
 
+/* ---- the changes ---- */
+
+struct change_log {
+	const char *folder;
+	char text[256];
+};
+
+static int log_change(void *arg, const struct past_change *change)
+{
+	static const char *const kinds[] = { "added",   "oldest",   "changed",
+					     "removed", "set back", "restored" };
+	struct change_log *log = arg;
+	const size_t n = strlen(log->text);
+
+	if (strcmp(change->folder, log->folder) == 0)
+		snprintf(log->text + n, sizeof(log->text) - n, "%s%s %u at %lld", n > 0 ? ", " : "",
+			 kinds[change->kind], fix_number(&change->pin->cid),
+			 (long long)(change->time_ms - TEN));
+	return 0;
+}
+
+/* The times in @want are milliseconds after TEN. */
+static void assert_changes(struct store_fix *f, const char *folder, const char *want)
+{
+	struct change_log log = { .folder = folder };
+	struct store_txn *t = store_fix_read(f);
+
+	assert_int_equal(0, past_changes(t, NULL, log_change, &log));
+	store_read_end(t);
+	assert_string_equal(want, log.text);
+}
+
+RECORDS_TEST(each_change_of_a_folder_is_listed_once_at_its_exact_time)
+{
+	fix_put(f, PIN(1, "photos"));
+	fix_now_ms = TEN + 9500;
+	fix_status(f, 1, STATUS_PINNED);
+	replace_at(f, TEN + 20100, 2, "photos", TEN);
+	fix_status(f, 2, STATUS_PINNED);
+	remove_at(f, TEN + 30200, 2);
+	fix_now_ms = TEN + 40300;
+	fix_hold(f, PIN(2, "photos", .stored_ms = TEN + 20100));
+	assert_changes(
+	    f, "photos",
+	    "added 1 at 9500, changed 2 at 20100, removed 2 at 30200, restored 2 at 40300");
+}
+
+RECORDS_TEST(a_handover_is_no_change_and_later_changes_come_from_the_pinset)
+{
+	hold_at(f, TEN + 100, 1, "photos");
+	fix_now_ms = TEN + 10500;
+	fix_status(f, 1, STATUS_REMOTE);
+	assert_changes(f, "photos", "added 1 at 100");
+	replace_at(f, TEN + 30000, 2, "photos", TEN);
+	assert_changes(f, "photos", "added 1 at 100, changed 2 at 30000");
+	assert_state(f, "photos", TEN + 29999, "1*");
+}
+
+RECORDS_TEST(a_rewind_is_one_change_that_begins_when_the_old_state_ends)
+{
+	hold_at(f, TEN, 1, "photos");
+	replace_at(f, TEN + 10000, 2, "photos", TEN);
+	fix_status(f, 2, STATUS_PINNED);
+	fix_now_ms = TEN + 20100;
+	fix_put(f, PIN(2, "photos", .stored_ms = TEN + 10000, .end = VERSION_DISPLACED));
+	fix_put(f, PIN(1, "photos"));
+	assert_changes(f, "photos", "added 1 at 0, changed 2 at 10000, set back 1 at 20100");
+	fix_now_ms = TEN + 22500;
+	fix_status(f, 1, STATUS_PINNED);
+	assert_changes(f, "photos", "added 1 at 0, changed 2 at 10000, set back 1 at 20100");
+	assert_state(f, "photos", TEN + 20099, "2*");
+}
+
+RECORDS_TEST(a_new_name_is_listed_at_the_time_of_the_rename)
+{
+	hold_at(f, TEN, 1, "photos");
+	fix_now_ms = TEN + 10100;
+	fix_hold(f, PIN(1, "pictures"));
+	assert_changes(f, "photos", "added 1 at 0, removed 1 at 10100");
+	assert_changes(f, "pictures", "added 1 at 10100");
+}
+
+RECORDS_TEST(neither_an_ordinary_pin_nor_the_oldest_kept_state_counts_as_added)
+{
+	fix_hold(f, PIN(1, "ordinary", .is_foreign = true));
+	fix_hold(f, PIN(3, "photos", .made_from = 2));
+	assert_changes(f, "ordinary", "");
+	assert_changes(f, "photos", "oldest 3 at 0");
+}
+
 /* ---- the dump ---- */
 
 /* The dump for @time_ms has exactly the @n pins of @want, in any order. */
