@@ -1,4 +1,7 @@
-/* Searches the names below a folder of files/. */
+/*
+ * Searches the names below a folder of files/. A name matches if it contains each word of the text.
+ * If too many match, those that contain the text in one piece are preferred.
+ */
 #include <errno.h>
 #include <string.h>
 
@@ -9,12 +12,15 @@
 #include "util/timer.h"
 
 #define FOUND_MAX 200
+#define SPACES " \t\r\n"
 #define SEARCH_MS timer_ms("web_search", 10000)
 
 struct search {
 	struct client_walk walk;
 	struct buf text, name; /* the wanted text and the name at hand, both folded */
-	json_t *found;
+	json_t *found;         /* the entries whose names contain the text in one piece */
+	json_t *scattered;     /* the other matches; both lists together have at most FOUND_MAX */
+	bool has_more;         /* A match was left out. */
 	json_int_t searched, skipped;
 	const char *stopped; /* the limit that was reached, or NULL */
 };
@@ -28,28 +34,58 @@ static int fold(struct buf *ret, const char *text)
 	return r < 0 ? r : buf_terminate(ret);
 }
 
+/* Returns whether @text has words, and @name contains them all. */
+static bool has_all_words(const struct buf *name, const char *text)
+{
+	size_t n = 0;
+
+	for (text += strspn(text, SPACES); *text; text += n + strspn(text + n, SPACES)) {
+		n = strcspn(text, SPACES);
+		if (!memmem(name->data, name->len, text, n))
+			return false;
+	}
+	return n > 0;
+}
+
+/* Lists the entry at which the walk is, if there is room for it. */
+static int add_match(struct job *job, struct search *search, bool is_in_one_piece)
+{
+	const size_t n_scattered = json_array_size(search->scattered);
+	json_t *object;
+
+	if (json_array_size(search->found) + n_scattered == FOUND_MAX) {
+		search->has_more = true;
+		if (n_scattered == 0)
+			search->stopped = "results";
+		if (n_scattered == 0 || !is_in_one_piece)
+			return 0;
+		json_array_remove(search->scattered, n_scattered - 1);
+	}
+	object = files_describe(job, &search->walk.entry);
+	if (json_array_append_new(is_in_one_piece ? search->found : search->scattered, object) <
+		0 ||
+	    json_object_set_new(object, "name",
+				files_escape((const char *)search->walk.path.data)) < 0)
+		return -ENOMEM;
+	return 0;
+}
+
 /* Lists the entry at which the walk is if its name matches, and enters it if it is a folder. */
 static int visit(struct job *job, struct search *search)
 {
 	struct client_walk *walk = &search->walk;
-	const int r = walk->path.len < PATH_MAX ? fold(&search->name, walk->name) : -ENAMETOOLONG;
+	const char *text = (const char *)search->text.data;
+	int r = walk->path.len < PATH_MAX ? fold(&search->name, walk->name) : -ENAMETOOLONG;
 
 	if (r < 0)
 		return r;
 	search->searched++;
-	if (strstr((const char *)search->name.data, (const char *)search->text.data)) {
-		json_t *object;
-
-		if (json_array_size(search->found) == FOUND_MAX) {
-			search->stopped = "results";
-			return 0;
-		}
-		object = files_describe(job, &walk->entry);
-		if (json_array_append_new(search->found, object) < 0 ||
-		    json_object_set_new(object, "name",
-					files_escape((const char *)walk->path.data)) < 0)
-			return -ENOMEM;
-	}
+	if (strstr((const char *)search->name.data, text))
+		r = add_match(job, search, true);
+	else if (has_all_words(&search->name, text))
+		r = add_match(job, search, false);
+	if (r < 0 || search->stopped)
+		return r;
 	return S_ISDIR(walk->entry.mode) ? client_walk_enter(&job->client, walk, &walk->entry) : 0;
 }
 
@@ -72,12 +108,18 @@ static int search_below(struct job *job, const struct client_entry *folder, stru
 			search->stopped = "time";
 	}
 	client_walk_end(&job->client, &search->walk);
-	return r < 0 ? r : 0;
+	if (r < 0)
+		return r;
+	if (search->has_more && !search->stopped)
+		search->stopped = "results";
+	return json_array_extend(search->found, search->scattered) < 0 ? -ENOMEM : 0;
 }
 
 static int reply_found(struct job *job)
 {
-	struct search search = { .walk.wait = CLIENT_GUESS, .found = json_array() };
+	struct search search = { .walk.wait = CLIENT_GUESS,
+				 .found = json_array(),
+				 .scattered = json_array() };
 	struct buf path = BUF_INIT(0);
 	struct client_entry folder;
 	int r = fold(&search.text, http_query_given(&job->query, "text", ""));
@@ -101,6 +143,7 @@ static int reply_found(struct job *job)
 					   search.stopped));
 out:
 	json_decref(search.found);
+	json_decref(search.scattered);
 	buf_deinit(&search.text);
 	buf_deinit(&search.name);
 	buf_deinit(&path);

@@ -11,6 +11,7 @@ export const NAMES_MAX = 1000;
 
 const PATIENCE_MS = 1000; // then names are shown without their attributes
 const ANNOUNCE_MS = 500;
+const PLAIN_LETTERS = { ø: 'o', đ: 'd', ħ: 'h', ł: 'l', ς: 'σ' };
 
 const values = {
 	size: (entry) => entry?.size ?? -1,
@@ -51,16 +52,21 @@ export function storingFailure(entry) {
 	return entry?.failure ? errorText(entry.failure) : '';
 }
 
-/** Without case and accents, for searching. */
+/** Without case and accents, for sorting. */
 function folded(text) {
 	return text.normalize('NFD').replace(/[\u0300-\u036f]/g, '').toLowerCase();
+}
+
+/** Also equates ligatures and letters such as "ß" and "ø" with their plain forms, as the peer's search does. */
+function searchable(text) {
+	return folded(folded(text.normalize('NFKD')).toUpperCase()).replace(/[øđħłς]/g, (letter) => PLAIN_LETTERS[letter]);
 }
 
 /** The key sorts "2" before "10". Intl.Collator would take seconds for a large folder. */
 function itemOf(name) {
 	const text = folded(shown(name));
 
-	return { name, text, key: `${text.replace(/\d+/g, (digits) => digits.padStart(20, '0'))}\0${name}` };
+	return { name, key: `${text.replace(/\d+/g, (digits) => digits.padStart(20, '0'))}\0${name}` };
 }
 
 /**
@@ -145,10 +151,14 @@ export function followFolder(path, signal, changed) {
 		want(inView);
 	}
 
-	/** The names that contain @filter, in the @order "name", "size" or "time", which a "-" reverses. A large folder has only the first. */
+	/**
+	 * The names that contain each word of @filter, in the @order "name", "size" or "time", which a "-" reverses. A large folder
+	 * has only the first.
+	 */
 	function arranged(order, filter) {
-		const text = folded(filter);
-		const names = (text ? sorted.filter((item) => item.text.includes(text)) : sorted).map(({ name }) => name);
+		const words = searchable(filter).match(/\S+/g);
+		const matches = (item) => words.every((word) => (item.text ??= searchable(shown(item.name))).includes(word));
+		const names = (words ? sorted.filter(matches) : sorted).map(({ name }) => name);
 		const value = values[order.replace('-', '')];
 		const isFolder = (name) => entries.get(name)?.type === 'folder';
 
