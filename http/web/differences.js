@@ -6,9 +6,9 @@ import { listed, number } from './words.js';
 
 const IN_LINE_MAX = 3; // more names are opened with a click
 
-/** Compares the folder @path with its state @from. If that fails, the result has only the text `failure`. */
+/** Compares the folder @path with its state @from. If that fails, the result has the text `failure`, and `isFile` if one is no folder. */
 export function compare(from, path, signal) {
-	return json('GET', route('changes', path, { from }), { signal }).catch((error) => ({ failure: error.message }));
+	return json('GET', route('changes', path, { from }), { signal }).catch((error) => ({ failure: error.message, isFile: error.status === 409 }));
 }
 
 function line(verb, { count, paths }, isComplete) {

@@ -92,6 +92,13 @@ void files_set_version(json_t *object, const struct files_version *version);
  */
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 
+/* ---- rewind.c ---- */
+
+/* Checks that the user may set all folders back, and parses the time in the query @parameter, or
+ * else in @by_default. Returns 0, -EACCES or -EINVAL. */
+int files_read_rewind_time(struct job *job, const char *parameter, const char *by_default,
+			   int64_t *ret_ms);
+
 /* ---- download.c ---- */
 
 /*

@@ -3,7 +3,8 @@ import { checkBackup } from './backup.js';
 import { CHANGED, undo } from './changes.js';
 import { button, element, showRows, table, time } from './page.js';
 import { ignore, json } from './peer.js';
-import { count, listed } from './words.js';
+import { openUndoRewind } from './rewind.js';
+import { count, listed, moment } from './words.js';
 
 const COLUMNS = ['Time', 'Change', 'Machine', 'Actions'];
 const SHOWN = 5; // more with "Show older changes"
@@ -44,12 +45,12 @@ function cells(entry, self) {
 		['name', canUndo && names.length === 1 && !removed && !entry.folders ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
 		['by muted', machineOf(entry, self)],
 		['tools edits', canUndo ? button('Undo', 'quiet', () => undo(entry.id, { author: by }), { 'aria-label': label, title: label }) : '',
-			backup ? button('Undo …', 'quiet', () => checkBackup('the state from before this change', { backup })) : ''],
+			backup ? button('Undo …', 'quiet', () => entry.set_back_to ? openUndoRewind(backup) : checkBackup('the state from before this change', { backup })) : ''],
 	];
 }
 
 /** "Removed a.txt, b.txt and 5 more" */
-function sentence({ op, names, folders, added = 0, changed = 0, removed = 0, pinned, unpinned }) {
+function sentence({ op, names, folders, added = 0, changed = 0, removed = 0, pinned, unpinned, set_back_to: setBackTo }) {
 	const total = added + changed + removed;
 	const parts = Object.entries({ added, changed, removed }).filter(([, n]) => n > 0);
 
@@ -59,6 +60,8 @@ function sentence({ op, names, folders, added = 0, changed = 0, removed = 0, pin
 		return 'Removed all pins';
 	if (op === 'batch')
 		return [pinned > 0 && `Added or changed ${count(pinned, 'pin')}`, unpinned > 0 && `Removed ${count(unpinned, 'pin')}`].filter(Boolean).join('. ');
+	if (setBackTo)
+		return `Set all folders back to ${moment(setBackTo)}`;
 	if (op === 'import')
 		return `Restored an earlier state: ${parts.map(([what, n]) => `${count(n, 'pin')} ${what}`).join(', ') || 'nothing changed'}`;
 	if (folders && Object.keys(folders).length > 0)

@@ -42,6 +42,11 @@ export function versionOf(path) {
 	return name ? { root: `${name}~versions/${stamp}`, present: name + rest, replaced: timeOfName(stamp) } : null;
 }
 
+/** The path of a name directly in files/, as it was at @time. */
+export function pathAt(time, name) {
+	return `~versions/${time}/${name}`;
+}
+
 /** What people call the file or folder at a path, also in an earlier version. */
 export function titleOf(path) {
 	return shown(lastName(versionOf(path)?.present ?? path)) || 'Files';

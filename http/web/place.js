@@ -8,7 +8,8 @@ import { NAMES_MAX, storingFailure } from './listing.js';
 import { button, element, filePicker, update } from './page.js';
 import { download, folderAddress, shown, titleOf, versionOf } from './paths.js';
 import { ignore } from './peer.js';
-import { openRewind, timesOfChanges } from './rewind.js';
+import { openRewind } from './rewind.js';
+import { hasHistory } from './rewind_times.js';
 import { canShare, followSharing, SHARE, SHARE_HINT, shareFile } from './share.js';
 import { upload } from './upload.js';
 import { count, moment, number } from './words.js';
@@ -61,7 +62,7 @@ function folderTools(place, signal) {
 			hadFolders = true;
 		} else if (listing.folder?.rewindable && hadFolders === undefined) {
 			hadFolders = false;
-			timesOfChanges(signal).then((times) => { hadFolders ||= times.length > 0; }, ignore).then(refresh);
+			hasHistory(signal).then((isKnown) => { hadFolders ||= isKnown; }, ignore).then(refresh);
 		}
 		search.hidden = isEmpty;
 		share.hidden = !canShare(listing.folder);

@@ -22,10 +22,10 @@ struct past_folder {
 	struct cid cid;
 };
 
-/* Checks the user's right, and parses the parameter "time". */
-static int read_time(struct job *job, int64_t *ret_ms)
+int files_read_rewind_time(struct job *job, const char *parameter, const char *by_default,
+			   int64_t *ret_ms)
 {
-	const char *text = http_query_given(&job->query, "time", "");
+	const char *text = http_query_given(&job->query, parameter, by_default);
 
 	if (job->client.is_guest) /* In the mount, the dump has the mode 0400. */
 		return err_set(&job->client.error, -EACCES,
@@ -33,8 +33,9 @@ static int read_time(struct job *job, int64_t *ret_ms)
 			       "that user, or restore single folders from their history.");
 	if (time_name_parse(text, strlen(text), ret_ms) < 0)
 		return err_set(&job->client.error, -EINVAL,
-			       "The parameter \"time\" is not a time. Write it in UTC, such as "
-			       "2026-12-24T09:30:00Z.");
+			       "The parameter \"%s\" is not a time. Write it in UTC, such as "
+			       "2026-12-24T09:30:00Z.",
+			       parameter);
 	return 0;
 }
 
@@ -83,13 +84,14 @@ static int run_import(struct job *job, struct buf *folders, struct buf *ret)
 	struct cluster_request *request;
 	struct import *import;
 	int64_t time_ms = 0;
-	int r = read_time(job, &time_ms);
+	int r = files_read_rewind_time(job, "time", "", &time_ms);
 
 	if (r < 0)
 		return r;
 	r = cluster_import_begin(job->cluster, folders != NULL, &import);
 	if (r < 0)
 		return r;
+	import_set_rewind(import, time_ms);
 	if (folders || allowed > 0)
 		import_allow(import, folders ? UINT64_MAX : (uint64_t)allowed);
 	r = feed_dump(job, time_ms, import, folders);

@@ -1,32 +1,17 @@
-// The dialog that sets all folders back to a time.
-import { checkBackup } from './backup.js';
+// The dialogs that set all folders back to a time, and undo that.
 import { changeLines, compare } from './differences.js';
 import { post, undoButton } from './edits.js';
 import { batches, filesChanged } from './listing.js';
 import { button, element, openDialog, say, update } from './page.js';
-import { route, shown, timeOfName } from './paths.js';
-import { ignore, json, pause } from './peer.js';
-import { count, listed, moment, number } from './words.js';
+import { escaped, pathAt, shown } from './paths.js';
+import { json, pause } from './peer.js';
+import { changeList } from './rewind_times.js';
+import { count, listed, moment, number, shortId } from './words.js';
 
-const PAST = '~versions';
 const TYPING_MS = 250;
 const PATIENCE_MS = 1000; // then the preview is shown without the changes that are still being compared
 const NAMED_MAX = 100;
 const VERBS = { added: 'Brings back', changed: 'Sets back', removed: 'Removes' };
-
-/** The times at which a folder has changed, the latest first. */
-export async function timesOfChanges(signal) {
-	const { names = [] } = await json('GET', route('list', PAST), { signal });
-
-	return names.filter((name) => name.endsWith('Z')).map(timeOfName).filter(moment).sort((a, b) => new Date(b) - new Date(a));
-}
-
-/** Times within one second get their milliseconds, which tell them apart. */
-function labelOf(time, ...neighbours) {
-	const sharesSecond = neighbours.some((other) => other && moment(other) === moment(time));
-
-	return moment(time) + (sharesSecond ? ` + ${new Date(time).getMilliseconds()} ms` : '');
-}
 
 /** The value of a field of the type datetime-local. */
 function localTime(time) {
@@ -45,63 +30,133 @@ function namesWith(effect, { folders }) {
 	return Object.keys(folders).filter((name) => folders[name] === effect).sort();
 }
 
+/** The number of removals that the user confirms by accepting the preview of this dry run. */
+function removalsOf({ removed, displaced = 0 }) {
+	return removed + displaced;
+}
+
+/** The names of the items of a dry run that are not folders. */
+function itemNames(items) {
+	return items.map(({ name, cid }) => name || shortId(cid));
+}
+
+function expiryWarning({ folders_expired: expired }) {
+	return expired && element('p', { class: 'warning' }, `The content of ${listed(expired.map(escaped).map(shown))} may be gone, because that version is no longer kept.`);
+}
+
+/** @origin says where the items come from that are removed, and have no history. */
+function removalWarning({ removed, named }, origin) {
+	return removed > 0 && element('p', { class: 'warning' },
+		`This also removes ${count(removed, 'item')} ${origin}: ${listed(itemNames(named.removed), removed)}. The history does not keep such items.`);
+}
+
 /** @report: the reply of the dry run. @details: for some folders that go back, an element with their changes. */
 function effects(report, details) {
-	const { removed, displaced = 0, folders_set_back: named = [], folders_expired: expired } = report;
+	const { displaced = 0, folders_set_back: named = [] } = report;
 
 	return [
-		section('Newer than that time', 'These did not exist at that time. They move to the list "Removed", from which you can restore them.', namesWith('removed', report)),
-		section('Going back', 'What these have now stays in their history.', namesWith('set_back', report), (name) => details.get(name)),
+		section('Newer than that time', 'These names did not exist at that time. A renamed folder gets its former name. The others move to the list "Removed", from which you can restore them.',
+			namesWith('removed', report)),
+		section('Going back', 'What these folders have now stays in their history.', namesWith('set_back', report), (name) => details.get(name)),
 		section('Coming back', 'These existed at that time, and were removed or renamed later.', namesWith('restored', report)),
-		displaced > named.length && element('p', {}, `Further folders may be newer than that time: ${count(displaced, 'present version')} will move to the history.`),
-		removed > 0 && element('p', {}, `This also removes ${count(removed, 'pin')} that took the name of one of these folders.`),
-		expired && element('p', { class: 'warning' }, `The content of ${listed(expired.map(shown))} may be gone, because that version is no longer kept.`),
+		displaced > named.length && element('p', {}, `Up to ${count(displaced - named.length, 'further folder')} may be newer than that time, and would move to the list "Removed".`),
+		removalWarning(report, 'that took the name of one of these folders'),
+		expiryWarning(report),
 	];
 }
 
-async function rewind(time, report) {
-	const query = new URLSearchParams({ time, allow: report.removed + (report.displaced ?? 0) });
-	const { backup } = await json('POST', `web/files/rewind?${query}`).finally(filesChanged);
+/** Previews the undoing of a rewind, and does it if the user agrees. The @backup has all pins, so the preview names the others too. */
+export async function openUndoRewind(backup) {
+	const report = await json('POST', `web/check?${new URLSearchParams({ backup })}`);
+	const { added, changed, removed, named, since, folders_set_back: folders = [] } = report;
+	const differing = itemNames([...named.added, ...named.changed]);
+	const others = [...new Set(differing)].filter((name) => !folders.includes(name));
+	const box = openDialog('Restore the folders from before?', added + changed + removed === 0
+		? element('p', {}, 'Nothing would change: the folders are as they were before they were set back.') : [
+			element('p', {}, 'All machines will show the folders as they were before they were set back. All other changes since then are undone too.'),
+			section('Folders that change', 'What these folders have now stays in their history.', folders.map(escaped).sort()),
+			section('Also restored', 'These were changed or removed since then.', others.map(escaped).sort()),
+			added + changed > differing.length && element('p', {}, 'There are too many changes to name them all.'),
+			removalWarning(report, 'added outside "Files" since then'),
+			expiryWarning(report),
+			element('div', { class: 'row' }, button('Restore', removed > 0 ? 'danger' : 'primary', restore))]);
+
+	async function restore() {
+		await json('POST', `web/restore?${new URLSearchParams({ backup, since, allow: removalsOf(report) })}`).finally(filesChanged);
+		box.close();
+		say('The folders are again as they were before they were set back.');
+	}
+
+	box.classList.add('rewind');
+}
+
+function check(time, signal) {
+	return json('POST', `web/files/rewind/check?${new URLSearchParams({ time })}`, { signal });
+}
+
+/** @words name the @time for people. */
+async function rewind(time, words, report) {
+	const { backup } = await json('POST', `web/files/rewind?${new URLSearchParams({ time, allow: removalsOf(report) })}`).finally(filesChanged);
 
 	// The peer makes no backup if folders have only come back.
-	say(`Set all folders back to ${moment(time)}.`, backup ? button('Undo', '', () => checkBackup('the folders from before', { backup }))
+	say(`Set all folders back to ${words}.`, backup ? button('Undo', '', () => openUndoRewind(backup))
 		: undoButton(async () => {
 			for (const names of batches(namesWith('restored', report)))
 				await post('remove', '', {}, names);
 		}));
 }
 
-/** Opens the dialog, which previews each chosen time. It begins with the time @proposed, if there is one. */
+/** Opens the dialog, which shows either the list of changes or the preview of a time. It begins with the time @proposed, if there is one. */
 export function openRewind(proposed) {
+	const open = new AbortController();
+	let previewing = new AbortController();
 	// A typed second includes the changes within it, because the history shows whole seconds.
-	const field = element('input', { type: 'datetime-local', step: 1, max: '9999-12-31T00:00', input: () => {
-		times.value = '';
-		choose(field.value && new Date(new Date(field.value).getTime() + 999).toISOString());
-	} });
-	const times = element('select', { change: () => {
-		field.value = times.value && localTime(times.value);
-		choose(times.value);
-	} }, element('option', { value: '' }, 'Choose …'));
+	const field = element('input', { type: 'datetime-local', step: 1, max: '9999-12-31T00:00',
+		input: () => choose(field.value && new Date(new Date(field.value).getTime() + 999).toISOString()) });
+	let chosenButton = field; // It gets the focus when the list returns.
+	const changes = changeList((time, words) => {
+		chosenButton = document.activeElement;
+		choose(time, words);
+		back.focus();
+	}, open.signal);
+	const back = button('Back to the list of changes', 'quiet', () => {
+		field.value = '';
+		choose('');
+		chosenButton.focus();
+	}, { hidden: true });
 	const result = element('div', { 'aria-live': 'polite' });
-	let present = new AbortController();
 	const box = openDialog('Set all folders back', [
-		element('p', {}, 'All machines will show the folders as they were at the time that you choose. You see a preview first, and you can undo it. ',
+		element('p', {}, 'All machines will show the folders as they were before the change that you choose, or at the time that you type. You see a preview first, and you can undo it. ',
 			'If a machine is damaging your files, switch it off first.'),
-		element('form', { class: 'fields', submit: (event) => event.preventDefault() },
-			element('label', {}, 'Time', field), element('label', {}, 'Or a recorded state', times)),
-		element('p', { class: 'muted' }, 'A state includes the changes made at its time, so choose one from before the damage.'),
-		result], () => present.abort());
+		element('form', { class: 'fields', submit: (event) => event.preventDefault() }, element('label', {}, 'Time', field), back),
+		changes, result], () => {
+		open.abort();
+		previewing.abort();
+	});
 
-	async function preview(time, signal) {
+	async function confirm(time, words, report) {
+		try {
+			await rewind(time, words, report);
+		} catch (error) {
+			// The mass-removal limit refuses more removals than the user has seen.
+			if (error.status !== 403 || removalsOf(await check(time)) <= removalsOf(report))
+				throw error;
+			choose(time, words);
+			throw new Error('Nothing was set back, because more folders have changed meanwhile. Check the new preview, and confirm it.');
+		}
+		box.close();
+	}
+
+	async function preview(time, words, signal) {
 		await pause(TYPING_MS, signal);
-		const report = await json('POST', `web/files/rewind/check?${new URLSearchParams({ time })}`, { signal });
+		const report = await check(time, signal);
 		const details = new Map(namesWith('set_back', report).slice(0, NAMED_MAX).map((name) => [name, element('div', {}, changeLines())]));
 
 		async function compareAll() {
 			for (const [name, node] of details) {
-				const changes = await compare(name, `${PAST}/${time}/${name}`, signal);
+				const files = await compare(name, pathAt(time, name), signal);
 
-				update(node, !changes.failure && changeLines(changes, VERBS)); // a single file has no such list
+				update(node, !files.isFile && changeLines(files, VERBS));
 			}
 		}
 
@@ -111,21 +166,21 @@ export function openRewind(proposed) {
 			result.replaceChildren(element('p', {}, 'Nothing would change: all folders are as they were at that time, as far as this machine knows.'));
 			return;
 		}
-		result.replaceChildren(...effects(report, details).filter(Boolean), element('div', { class: 'row' },
-			button(`Set back to ${moment(time)}`, 'danger', async () => {
-				await rewind(time, report);
-				box.close();
-			})));
+		result.replaceChildren(...effects(report, details).filter(Boolean),
+			element('div', { class: 'row' }, button(`Set back to ${words}`, 'danger', () => confirm(time, words, report))));
 	}
 
-	function choose(time) {
-		present.abort();
-		present = new AbortController();
-		const { signal } = present;
+	/** Previews @time, or shows the list if that is empty. */
+	function choose(time, words = moment(time)) {
+		previewing.abort();
+		previewing = new AbortController();
+		const { signal } = previewing;
 
+		changes.hidden = Boolean(time);
+		back.hidden = !time;
 		result.replaceChildren(time && element('p', { class: 'muted' }, 'Finding out what would change …'));
 		if (time)
-			preview(time, signal).catch((error) => signal.aborted || result.replaceChildren(element('p', { class: 'warning' }, error.message)));
+			preview(time, words, signal).catch((error) => signal.aborted || result.replaceChildren(element('p', { class: 'warning' }, error.message)));
 	}
 
 	box.classList.add('rewind');
@@ -133,5 +188,4 @@ export function openRewind(proposed) {
 		field.value = localTime(proposed);
 		choose(proposed);
 	}
-	timesOfChanges().then((all) => times.append(...all.map((time, i) => element('option', { value: time }, labelOf(time, all[i - 1], all[i + 1])))), ignore);
 }

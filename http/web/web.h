@@ -120,8 +120,8 @@ void web_get_folder_changes(struct http_request *rq);
  * earlier versions have, the latest deletion first. */
 void web_get_deleted(struct http_request *rq);
 
-/* Handles GET /web/files/search: lists the entries below the folder "path" whose names contain the
- * parameter "text". */
+/* Handles GET /web/files/search: lists the entries below the folder "path" whose names contain all
+ * words of the parameter "text". */
 void web_get_search(struct http_request *rq);
 
 /* Handles GET /web/files/removed: lists the top-level names of files/ that were removed or moved. A
@@ -160,6 +160,10 @@ void web_post_rewind(struct http_request *rq);
 /* Handles POST /web/files/rewind/check, the dry run of POST /web/files/rewind. Its reply also says
  * what would happen to each folder. */
 void web_post_rewind_check(struct http_request *rq);
+
+/* Handles GET /web/files/rewind/times: lists the latest times up to the parameter "until" at which
+ * folders have changed, each with these folders. */
+void web_get_rewind_times(struct http_request *rq);
 
 /* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);

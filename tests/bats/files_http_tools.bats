@@ -167,6 +167,32 @@ shards() {
 	answers 409 GET 'search?path=other/APFEL&text=a'
 }
 
+@test "a search finds all words in any order and normal form, and prefers names that have them in one piece" {
+	local text
+	store 'site/Letter to Müller 12.txt:a' $'site/Letter to Mu\xcc\x88ller 12.pdf:a' site/{Letter13,12}:a
+	for text in letter+12 +12++LETTER+ 12+M%C3%9CLLER mu%CC%88ller%C2%A0let r+to+m +; do
+		answers 200 GET "search?text=$text" | jq -e '[.found[].name[-6:]] | sort == ["12.pdf", "12.txt"]'
+	done
+	answers 200 GET 'search?text=letter+14' | jq -e '.found == []'
+	store site/{a,z}/plan-b{1..201}:a 'site/m/plan b:a'
+	answers 200 GET 'search?text=plan+b' | jq -e '.found[0].name == "site/m/plan b" and (.found | length) == 200 and .stopped == "results"'
+}
+
+@test "the times for a rewind name each change, and the moment before it, in pages" {
+	local text before
+	answers 200 GET rewind/times | jq -e '. == {times: [], more: false}'
+	for text in one two three; do
+		store "50%/text:$text"
+		wait_for 20 status_is "$(cat "$F/50%~stored")" pinned
+	done
+	run answers 200 GET rewind/times
+	jq -e '[.times[] | [.count, (.folders[] | .name, .change)]] == [[1, "50%25", "changed"], [1, "50%25", "changed"], [1, "50%25", "added"]]' <<<"$output"
+	before=$(jq -r '.times[0].before' <<<"$output")
+	[ "$(cat "$F/~versions/$before/50%/text")" = two ]
+	answers 200 GET "rewind/times?until=$before" | jq -e --argjson all "$output" '.times == $all.times[1:]'
+	answers 400 GET 'rewind/times?until=yesterday'
+}
+
 @test "the number of copies is set as in status/copies" {
 	store 'my site /a:a'
 	answers 200 POST 'copies?path=my+site+&copies=1'

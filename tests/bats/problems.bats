@@ -110,10 +110,10 @@ overview() {
 		open overview
 		click button Bring them back
 		wait Coming back (3)
-		wait Or a recorded state
+		wait button Back to the list of changes
 		shots alarm-rewind
 		click button Set back to
-		gone Or a recorded state
+		gone button Back to the list of changes
 		gone vanished
 	EOF
 	have_texts "$M/files"

@@ -322,6 +322,7 @@ present() {
 	row 'yes yes no yes no no' 'the number of copies' http POST restapi '/web/files/copies?path=page&copies=all'
 	row 'yes yes no yes no no' 'a choice' http POST restapi '/web/files/choice?path=page&choice=auto'
 	person owner sync "$F/"
+	row 'yes yes no no no no' 'the times for a rewind' http GET restapi /web/files/rewind/times
 	row 'yes yes no no no no' 'the preview of a rewind' http POST restapi '/web/files/rewind/check?time=2999-01-01'
 	row 'yes yes no no no no' 'a rewind' http POST restapi '/web/files/rewind?time=2999-01-01'
 	[ "$(request reader POST restapi '/web/files/copy?path=page/own/new&to=page/shared/copy')" = 403 ]

@@ -447,9 +447,8 @@ photos() {
 		shots root
 		reach button Set all folders back
 		press Enter
-		check document.querySelector('dialog select').length > 1
-		reach combobox
-		press ArrowDown
+		wait heading What has changed
+		${choose/$second/9999999999}
 		wait Nothing would change
 		$choose
 		wait heading Newer than that time (1)
@@ -481,6 +480,127 @@ photos() {
 		wait link photos
 	EOF
 	holds "$F" notes/{plan,list}.txt:precious photos/a.txt:precious
+}
+
+# await_records NAME...: waits until this peer has a record of the present state of each folder.
+await_records() {
+	local name
+	for name in "$@"; do
+		wait_for 20 status_is "$(cat "$F/$name~stored")" pinned
+	done
+}
+
+@test "the rewind says what has changed at each time, goes back to just before a change, and speaks of folders" {
+	local no_pins="check !/\\bpins?\\b/i.test(document.querySelector('dialog').textContent)"
+	echo '{"name":"ordinary"}' >"$M/pins/bafkqablimvwgy3y.json"
+	store notes/{1..9}.txt:precious '<b>photos/a.txt:precious' drafts/a.txt:draft single.txt:one
+	await_records notes '<b>photos' drafts single.txt
+	mv "$F"/{drafts,letters}
+	store single.txt:two
+	await_records letters single.txt
+	store notes/last.txt:precious
+	await_records notes
+	store notes/{{1..9},ransom}.txt:encrypted
+	await_records notes
+	rm -r "$F/<b>photos"
+	sync "$F/"
+	browse <<-EOF
+		screen 1200x1400
+		open files
+		click button Set all folders back
+		check /<b>photos was removed.*notes was changed on $(jq -r .cluster.peername "$C/service.json").*Added ransom.txtChanged 9: 1.txt.*Added last.txt/.test(document.querySelector('.times').textContent)
+		wait The history begins here.
+		gone Comparing
+		gone cannot be listed
+		check !document.querySelector('.times').textContent.includes('ordinary')
+		$no_pins
+		shots rewind-times
+		reach button Go back to before this
+		press Enter
+		focused button Back to the list of changes
+		press Enter
+		focused button Go back to before this
+		check ![...document.querySelectorAll('.times > li')].find((row) => row.textContent.includes('ransom')).querySelector('button').click()
+		wait Sets back 9
+		$no_pins
+		shots rewind-before
+		click button Set back to just before
+		wait Set all folders back to just before
+		poll grep -x precious $F/notes/1.txt && grep -x precious $F/notes/last.txt && test -e '$F/<b>photos'
+		click button Set all folders back
+		wait was set back to an earlier state
+		press Escape
+		run echo '{"name":"later"}' >$M/pins/bafkqaa3omv3q.json
+		open overview
+		wait rowheader Set all folders back to
+		click button Undo …
+		wait heading Folders that change (2)
+		wait This also removes 1 item added outside "Files" since then: later.
+		gone Also restored
+		$no_pins
+		shots rewind-undo
+		click button Restore
+		wait The folders are again as they were
+		poll grep -x encrypted $F/notes/1.txt
+	EOF
+	[ "$(cat "$F/ordinary")" = hello ]
+}
+
+# bats test_tags=extended
+@test "the rewind lists a long history in parts, and compares only the changes in view" {
+	local text
+	for text in {1..203}; do
+		store "notes/a.txt:$text"
+	done
+	await_records notes
+	browse <<-EOF
+		open files
+		click button Set all folders back
+		check document.querySelectorAll('.times > li').length === 200
+		click button Show older changes
+		check document.querySelectorAll('.times > li').length === 203
+		gone button Show older changes
+		check document.querySelectorAll('.times > li')[200].textContent.includes('Changed a.txt')
+		check document.querySelectorAll('.times > li')[100].textContent.includes('Comparing')
+	EOF
+}
+
+@test "a rewind shows a new preview if many folders have appeared since the first one" {
+	store notes/a.txt:precious
+	await_records notes
+	store notes/a.txt:encrypted
+	await_records notes
+	browse <<-EOF
+		open files
+		click button Set all folders back
+		click button Go back to before this
+		wait button Set back to
+		run for i in {1..100}; do echo \$i >$F/new\$i; done; sync $F/
+		click button Set back to
+		wait more folders have changed meanwhile
+		wait heading Newer than that time (100)
+		click button Set back to
+		wait Set all folders back to
+	EOF
+	wait_for 20 holds "$F" notes/a.txt:precious
+}
+
+@test "the filter and the search find a name by its words" {
+	store office/{,old/}'Letter to Müller 12.txt:a' office/{'Letter 13.txt',Straße.txt}:a
+	browse <<-EOF
+		open files?path=office&filter=txt+STRASSE
+		wait link Straße.txt
+		gone link Letter
+		open files?path=office
+		wait link Letter 13.txt
+		reach searchbox Filter
+		type letter 12
+		gone link Letter 13.txt
+		wait link Letter to Müller 12.txt
+		press Enter
+		wait Found 2 items.
+		shots search-words
+	EOF
 }
 
 @test "with the keyboard alone, files are moved and copied to other folders, nothing is replaced, and Undo takes that back" {

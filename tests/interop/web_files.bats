@@ -138,6 +138,8 @@ browse() {
 	becomes family {letters,more}/{anna,bob}.txt:old
 	rest 1 'web/files/copies?path=second&copies=1' -X POST
 	wait_for 60 grep -q '/1 .* second' "$(mnt 2)/status/copies"
+	rest 1 web/files/rewind/times |
+		jq -e '[.times[].folders[] | select(.name == "family") | [.change, .machine]][-2:] == [["changed", "host2"], ["added", "host1"]]'
 	rest 1 "web/files/rewind?time=$time" -X POST
 	becomes family letters/{anna,bob}.txt:old
 	wait_for 60 test ! -e "$(files 2)/second"
