@@ -130,7 +130,9 @@ report_targets() {
 			print_line "${task_title[$task]}" "≤ ${target#*:}x of ${system_title[$other]}" "${cells[@]}"
 		done
 	done
-	row_is_chosen growth || return 0
+}
+
+report_growth_targets() {
 	report_worst "any of these at ten times the size: CPU time" growth_of x "$growth_target"
 	report_worst "... and the peak memory of pinfs" memory_of " MiB" "$memory_target"
 }
@@ -164,6 +166,15 @@ growth_of() {
 memory_of() {
 	result memory "$@"
 }
+
+# report_tenth: prints the targets and times once more. A subshell gets the titles for that size.
+report_tenth() (
+	scale=$(size_times "$scale" 0.1)
+	tasks_define
+	printf '\n%s\n' "The next two tables are for a tenth of the size."
+	report_targets
+	report_times
+)
 
 # report_growth LABEL
 report_growth() {
@@ -205,7 +216,9 @@ report_print() {
 	[ -n "$has_own_disks" ] || echo "The disks were plain folders, so \"cold\" only means that the programs were restarted."
 	if [ ${#chosen_tasks[@]} -gt 0 ]; then
 		report_targets
+		! row_is_chosen growth || report_growth_targets
 		report_times
+		! row_is_chosen growth || report_tenth
 	fi
 	for label in "${builds[@]}"; do
 		if [ ${#chosen_tasks[@]} -gt 0 ] && row_is_chosen growth; then

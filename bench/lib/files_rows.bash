@@ -25,12 +25,12 @@ tasks_define() {
 	local size=$scale mounts="disk sshfs pinfs" all="disk kubo sshfs rclone pinfs" pairs="kubo sshfs syncthing pinfs"
 	local small large tree
 	small=$(scaled "$small_files") large="$(scaled "$large_megabytes") MB" tree=$(scaled "$tree_files")
-	task store-small small store-small "$all" "kubo:0.7 sshfs:1" "store $small small files, with \`sync\`"
+	task store-small small store-small "$all" "kubo:0.8 sshfs:1" "store $small small files, with \`sync\`"
 	task copy-small-cold small small "$all" "disk:1.5 kubo:1.5" "copy $small small files out, cold"
 	task copy-small-warm small small "$all" disk:1.5 "copy $small small files out, warm"
 	task list-flat small flat "kubo $mounts" "" "\`ls -l\` of one folder of $small files, cold"
-	task store-large large store-large "$all" kubo:1.2 "store a file of $large, with \`sync\`"
-	task read-large large read-large "$all" kubo:0.55 "read a file of $large, cold"
+	task store-large large store-large "$all" kubo:1 "store a file of $large, with \`sync\`"
+	task read-large large read-large "$all" kubo:0.4 "read a file of $large, cold"
 	task copy-large large large "$all" kubo:1.5 "copy a file of $large out, after a restart"
 	task stream-large large large "$all" kubo:1 "read a file of $large after a restart; Kubo by its gateway"
 	task git repository git "$mounts" disk:3 "\`git status\` in $tree files"
@@ -41,7 +41,7 @@ tasks_define() {
 	task new-files second second-small "$pairs" syncthing:0.5 "a second host has $(scaled "$second_files") new small files"
 	task changed-files second second-small "$pairs" syncthing:0.5 \
 		"a second host has $(scaled "$second_files / 10") of them changed"
-	task new-file second second-large "$pairs" syncthing:1.2 \
+	task new-file second second-large "$pairs" syncthing:1.4 \
 		"a second host has a new file of $(scaled "$second_megabytes") MB"
 	task replaced-file second second-large "$pairs" syncthing:0.5 "a second host has that file replaced"
 }

@@ -167,7 +167,7 @@ turns_run() {
 				part_run "$part" "$label" "$scale"
 			done
 			row_is_chosen growth || continue
-			for label in "${builds[@]}"; do
+			for label in "${systems[@]}"; do
 				part_run "$part" "$label" "$(size_times "$scale" 0.1)"
 			done
 		done
