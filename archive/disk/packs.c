@@ -303,6 +303,7 @@ void packs_free(struct packs *packs)
 		return;
 	for (unsigned i = 0; i < PACKS_OPEN_MAX; i++)
 		close_place(packs, &packs->open[i]);
+	pack_window_deinit(&packs->window);
 	block_table_deinit(&packs->table);
 	free(packs->all);
 	free(packs);
@@ -386,16 +387,41 @@ static int verify(struct packs *packs, const struct cid *cid, uint32_t pack, con
 	return r < 0 ? r : packs->all[pack].health == PACK_SOUND;
 }
 
+/* Replaces the content of @out by a copy. Returns 1 if its bytes are right, 0 if not, or -errno.
+ * Blocks with links have their own packs, and would only interrupt the sequence of the leaves. */
+static int read_verified(struct packs *packs, const struct cid *cid, const struct block_row *copy,
+			 struct buf *out, struct err *e)
+{
+	const struct pack *file = &packs->all[copy->pack];
+	const uint8_t *hashed = NULL;
+	int r = archive_job_check(packs->job, e);
+
+	if (r < 0)
+		return r;
+	if (!copy->has_links && copy->size > 0 && !file->is_new && file->health == PACK_SOUND) {
+		const int fd = open_file(packs, copy->pack);
+
+		if (fd < 0)
+			return judge_failure(packs, copy->pack, fd, e);
+		hashed = pack_window_get(&packs->window, packs->job, fd, file->size, cid, copy);
+	}
+	if (hashed) {
+		buf_reset(out);
+		r = buf_append(out, hashed, copy->size);
+		return r < 0 ? err_sys(e, r, "cannot read the archive") : 1;
+	}
+	r = read_into(packs, copy->pack, copy->offset, copy->size, out, e);
+	return r <= 0 ? r : verify(packs, cid, copy->pack, out, e);
+}
+
 /* Returns 1 if the copy has the right hash and no links that the index conceals, 0 if not, or
  * -errno. */
 static int read_and_judge(struct packs *packs, const struct cid *cid, const struct block_row *copy,
 			  struct packed_block *block, struct err *e)
 {
-	int n_links, r = read_into(packs, copy->pack, copy->offset, copy->size, &block->data, e);
+	int n_links, r = read_verified(packs, cid, copy, &block->data, e);
 
 	buf_reset(&block->link_list);
-	if (r > 0)
-		r = verify(packs, cid, copy->pack, &block->data, e);
 	if (r <= 0)
 		return r;
 	n_links = dag_links_count(cid_codec(cid), block->data.data, block->data.len);

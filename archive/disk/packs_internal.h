@@ -3,6 +3,7 @@
 
 #include "archive/disk/block_table.h"
 #include "archive/disk/pack_format.h"
+#include "archive/disk/pack_window.h"
 #include "archive/disk/packs.h"
 #include "types/hash.h"
 
@@ -35,6 +36,7 @@ struct packs {
 	uint32_t n;
 	uint32_t n_found_bad;
 	struct block_table table;
+	struct pack_window window;
 	/* The pack with the index I can be open at the place I % PACKS_OPEN_MAX. */
 	struct open_pack {
 		uint32_t pack; /* or BLOCK_NO_PACK */

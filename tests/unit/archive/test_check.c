@@ -1,5 +1,7 @@
 #include "tests/lib/unit.h"
 
+#include <fcntl.h>
+
 #include "tests/lib/folder.h"
 #include "tests/unit/archive/archive_fixture.h"
 
@@ -168,4 +170,46 @@ ARCHIVE_TEST(a_check_names_an_older_snapshot_that_lacks_more_than_it_admits)
 	assert_true(fixture_result_has(f, "broken", "02-00-00Z.incomplete.car\"]"));
 	assert_true(fixture_result_has(f, "missing", "removed"));
 	assert_counter(f, ARCHIVE_PINS_MISSING, 1);
+}
+
+/* The check of a snapshot does not compare the packs with their names. */
+static void expect_damage(struct fixture *f, const struct path *snapshot, const struct path *pack)
+{
+	assert_run_at(f, ARCHIVE_CHECK, snapshot->s, -EIO);
+	assert_int_equal(
+	    0,
+	    rename(path_in(f->packs.s, fixture_list(f->packs.s, ".damaged").names[0]).s, pack->s));
+}
+
+ARCHIVE_TEST(a_rotten_leaf_is_found_at_any_place_among_those_that_are_hashed_together)
+{
+	const struct model_block *file = model_pin_file(f, "file", 30, 1000);
+	const struct path snapshot = fixture_save(f);
+
+	for (size_t i = 0; i < 30; i++) {
+		off_t offset;
+		const struct path pack =
+		    fixture_pack_of(f, &model_child(f, file, i)->data, &offset);
+
+		fixture_flip(pack.s, offset);
+		expect_damage(f, &snapshot, &pack);
+		fixture_flip(pack.s, offset);
+	}
+	assert_run(f, ARCHIVE_CHECK, 0);
+}
+
+ARCHIVE_TEST(an_intact_leaf_with_its_cid_does_not_count_in_the_place_of_another_one)
+{
+	const struct model_block *file = model_pin_file(f, "file", 30, 1000);
+	const struct model_block *other = model_child(f, file, 0);
+	const struct path snapshot = fixture_save(f);
+	off_t offset;
+	const struct path pack = fixture_pack_of(f, &model_child(f, file, 20)->data, &offset);
+	const int fd = open(pack.s, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(other->cid.len,
+			 pwrite(fd, other->cid.bytes, other->cid.len, offset - other->cid.len));
+	assert_int_equal(other->data.len, pwrite(fd, other->data.data, other->data.len, offset));
+	close(fd);
+	expect_damage(f, &snapshot, &pack);
 }

@@ -8,6 +8,7 @@
 #include "types/car.h"
 
 static size_t bytes_read; /* from the archive */
+static size_t n_reads, readable_max = SIZE_MAX;
 
 int __real_path_read_at(int fd, void *data, size_t n, uint64_t at);
 int __wrap_path_read_at(int fd, void *data, size_t n, uint64_t at);
@@ -15,6 +16,9 @@ int __wrap_path_read_at(int fd, void *data, size_t n, uint64_t at);
 int __wrap_path_read_at(int fd, void *data, size_t n, uint64_t at)
 {
 	bytes_read += n;
+	n_reads++;
+	if (n > readable_max)
+		return -EIO;
 	return __real_path_read_at(fd, data, n, at);
 }
 
@@ -347,4 +351,24 @@ ARCHIVE_TEST(a_new_snapshot_is_the_newest_also_if_the_clock_was_set_back)
 	assert_non_null(strstr(fixture_save(f).s, "/2027-01-03T02-00-02Z.car"));
 	assert_run(f, ARCHIVE_CHECK, 0);
 	assert_true(fixture_dump_is(f, &f->dump));
+}
+
+ARCHIVE_TEST(adjacent_leaves_are_read_together_and_singly_if_that_fails)
+{
+	const size_t n_leaves = 200, leaf_bytes = 20000;
+	struct path snapshot;
+
+	model_pin_file(f, "file", n_leaves, leaf_bytes);
+	snapshot = fixture_save(f);
+	bytes_read = n_reads = 0;
+	assert_run_at(f, ARCHIVE_CHECK, snapshot.s, 0);
+	assert_in_range(n_reads, 1, n_leaves / 5);
+	assert_in_range(bytes_read, n_leaves * leaf_bytes, n_leaves * leaf_bytes * 11 / 10);
+
+	n_reads = 0;
+	readable_max = leaf_bytes;
+	assert_run_at(f, ARCHIVE_CHECK, snapshot.s, 0);
+	readable_max = SIZE_MAX;
+	assert_in_range(n_reads, n_leaves, n_leaves + n_leaves / 5);
+	assert_counter(f, ARCHIVE_PACKS_DAMAGED, 0);
 }
