@@ -13,6 +13,7 @@
 #include "ipfs/kubo_damage.h"
 #include "store/hearsay.h"
 #include "types/cid_block.h"
+#include "types/sha256_many.h"
 #include "types/unixfs_index.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -22,7 +23,7 @@
 /* Up to READERS threads read blocks from Kubo's files and check their hashes. Each thread takes
  * READ_BLOCKS blocks at a time, and ends when it has been idle for READER_IDLE_MS. */
 #define READERS 4
-#define READ_BLOCKS 4
+#define READ_BLOCKS SHA256_MANY
 #define READER_IDLE_MS 5000
 /* How long a block counts as missing after other nodes have failed to send it. */
 #define MISSING_MS 60000
@@ -255,43 +256,42 @@ void blocks_send_requests(struct content *content)
  * block that cannot be read, leave_disk continues the search. */
 static void read_from_disk(struct content *content)
 {
-	struct {
-		struct block *block;
-		uint8_t *data;
-		size_t n;
-		struct err error;
-	} all[READ_BLOCKS] = { 0 }, *end = all, *slot;
+	struct block *taken[READ_BLOCKS];
+	struct kubo_disk_block files[READ_BLOCKS];
+	struct err errors[READ_BLOCKS];
 	struct blocks *cache = &content->blocks;
 	struct list *list = list_empty(&cache->wanted) ? &cache->read_ahead : &cache->wanted;
 	struct path repository;
 	enum kubo_disk disk = KUBO_DISK_NONE;
-	struct cid cid;
+	size_t n = 0;
 
-	for (; end < all + READ_BLOCKS && !list_empty(list); end++) {
-		end->block = container_of(list->next, struct block, queue_link);
-		list_del(&end->block->queue_link);
-		end->block->is_read_ahead = false;
+	for (; n < READ_BLOCKS && !list_empty(list); n++) {
+		struct block *block = container_of(list->next, struct block, queue_link);
+
+		list_del(&block->queue_link);
+		block->is_read_ahead = false;
+		taken[n] = block;
+		files[n] = (struct kubo_disk_block){ .cid.len = (uint16_t)block->cid_len };
+		memcpy(files[n].cid.bytes, block->cid, block->cid_len);
+		errors[n] = (struct err){ 0 };
 	}
 	pthread_mutex_unlock(&content->lock);
 	if (!content->stopping)
 		disk = content->config ? kubo_disk_find(content->config, &repository)
 				       : KUBO_DISK_STOPPED;
-	for (slot = all; disk != KUBO_DISK_NONE && slot < end; slot++) {
-		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, &slot->error) < 0)
-			continue;
-		if (content->config)
-			kubo_disk_read_or_discard(&repository, &cid, &slot->data, &slot->n);
-		else
-			offline_read_block(&content->offline, &cid, &slot->data, &slot->n,
-					   &slot->error);
-	}
+	if (disk != KUBO_DISK_NONE && content->config)
+		kubo_disk_read_many(&repository, files, n);
+	else if (disk != KUBO_DISK_NONE)
+		for (size_t i = 0; i < n; i++)
+			offline_read_block(&content->offline, &files[i].cid, &files[i].data,
+					   &files[i].n, &errors[i]);
 	pthread_mutex_lock(&content->lock);
 	cache->disk = disk;
-	for (slot = all; slot < end; slot++) {
-		if (slot->data)
-			block_take_data(slot->block, 0, slot->data, slot->n);
+	for (size_t i = 0; i < n; i++) {
+		if (files[i].data)
+			block_take_data(taken[i], 0, files[i].data, files[i].n);
 		else
-			leave_disk(slot->block, &slot->error);
+			leave_disk(taken[i], &errors[i]);
 	}
 	while (disk == KUBO_DISK_NONE && !list_empty(list))
 		leave_disk(container_of(list->next, struct block, queue_link), NULL);

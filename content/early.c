@@ -10,7 +10,9 @@
 #include "content/threads.h"
 #include "content/upload.h"
 #include "ipfs/sync_failure.h"
+#include "types/cid_block.h"
 #include "types/hash.h"
+#include "types/sha256_many.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -62,6 +64,13 @@ struct early_leaf {
 	 * leaf was skipped. */
 	uint32_t block_bytes;
 	uint8_t cid[sizeof(struct hold)];
+};
+
+/* The built blocks of a batch that wait to be hashed together. */
+struct leaf_group {
+	struct early_leaf *entries[SHA256_MANY];
+	struct buf blocks[SHA256_MANY];
+	size_t n;
 };
 
 /* ---- leaves and batches ---- */
@@ -161,12 +170,36 @@ static struct early_batch *take_batch(struct content *content)
 	return batch;
 }
 
+/* Hashes and uploads the blocks of @group, and empties it. */
+static int send_group(struct upload *upload, struct leaf_group *group)
+{
+	struct sha256_message messages[SHA256_MANY];
+	struct cid cid;
+	int r = 0;
+
+	for (size_t i = 0; i < group->n; i++)
+		messages[i] =
+		    (struct sha256_message){ group->blocks[i].data, group->blocks[i].len };
+	sha256_many(messages, group->n);
+	for (size_t i = 0; r == 0 && i < group->n; i++) {
+		struct early_leaf *entry = group->entries[i];
+
+		cid_of_sha256(CODEC_DAG_PB, messages[i].digest, &cid);
+		assert(cid.len == sizeof(entry->cid));
+		memcpy(entry->cid, cid.bytes, sizeof(entry->cid));
+		entry->block_bytes = (uint32_t)messages[i].n;
+		r = upload_block(upload, &cid, messages[i].data, messages[i].n);
+	}
+	group->n = 0;
+	return r;
+}
+
 /* Builds and uploads the blocks of a batch. Skips a leaf whose bytes are no longer in the redo log.
  * The caller does not hold the lock. */
 static int send_leaves(struct content *content, struct upload *upload, struct early_batch *batch)
 {
-	struct buf bytes = BUF_INIT(0), block = BUF_INIT(0);
-	struct cid cid;
+	const struct redo *log = &content->overlay.log;
+	struct leaf_group group = { .n = 0 };
 	int r = content->cluster.request_room(
 	    content->cluster.arg, SENDERS * batch->n_leaves * content->overlay.limits.leaf_bytes,
 	    NULL);
@@ -174,16 +207,17 @@ static int send_leaves(struct content *content, struct upload *upload, struct ea
 	list_each_entry (struct early_leaf, entry, &batch->leaves, link) {
 		if (r == 0 && atomic_load(&content->stopping))
 			r = -ESHUTDOWN;
-		if (r < 0 || leaf_build(&content->overlay.log, &entry->leaf, &bytes, &block) < 0)
-			continue;
-		cid_of_block(CODEC_DAG_PB, block.data, block.len, &cid);
-		assert(cid.len == sizeof(entry->cid));
-		memcpy(entry->cid, cid.bytes, sizeof(entry->cid));
-		entry->block_bytes = (uint32_t)block.len;
-		r = upload_block(upload, &cid, block.data, block.len);
+		if (r < 0)
+			break;
+		if (leaf_build(log, &entry->leaf, &group.blocks[group.n]) == 0)
+			group.entries[group.n++] = entry;
+		if (group.n == SHA256_MANY)
+			r = send_group(upload, &group);
 	}
-	buf_deinit(&bytes);
-	buf_deinit(&block);
+	if (r == 0)
+		r = send_group(upload, &group);
+	for (size_t i = 0; i < SHA256_MANY; i++)
+		buf_deinit(&group.blocks[i]);
 	return r;
 }
 

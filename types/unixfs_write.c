@@ -1,5 +1,6 @@
 #include "types/unixfs_write.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include "types/unixfs_internal.h"
 #include "util/clock.h"
 #include "util/order.h"
+#include "util/varint.h"
 
 static void put_time(struct pb_writer *writer, int64_t mtime_ns)
 {
@@ -233,6 +235,27 @@ int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const stru
 int unixfs_write_leaf(const void *data, size_t n, const struct unixfs *attr, struct buf *out)
 {
 	return put_data(out, TYPE_FILE, data, n, attr);
+}
+
+int unixfs_write_blank_leaf(size_t n, struct buf *out, uint8_t **ret_content)
+{
+	struct pb_writer writer = pb_writer_of(out);
+	size_t content_at;
+
+	assert(n > 0);
+	pb_put_uint(&writer, DATA_TYPE, TYPE_FILE);
+	pb_embed_more(&writer, DATA_BYTES, out->len, n);
+	/* The content is followed by the tag and the value of DATA_SIZE. */
+	pb_embed_more(&writer, NODE_DATA, writer.before, n + 1 + varint_len(n));
+	content_at = out->len;
+	if (writer.error == 0)
+		writer.error = buf_reserve(out, n);
+	if (writer.error == 0)
+		out->len += n;
+	pb_put_uint(&writer, DATA_SIZE, n);
+	if (writer.error == 0)
+		*ret_content = out->data + content_at;
+	return pb_end(&writer);
 }
 
 int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out)

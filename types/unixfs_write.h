@@ -67,6 +67,10 @@ int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
  * file, and otherwise NULL. Returns 0 or -errno. */
 int unixfs_write_leaf(const void *data, size_t n, const struct unixfs *attr, struct buf *out);
 
+/* Appends the same block without attributes, but leaves it to the caller to write the @n bytes to
+ * *@ret_content, which saves copying them. @n is not 0. Returns 0 or -errno. */
+int unixfs_write_blank_leaf(size_t n, struct buf *out, uint8_t **ret_content);
+
 /*
  * Encodes the link from an inner block of a file to its child @cid, and appends the link to @out.
  * @size is the total size of the blocks in the child's subtree. To build an inner block, call this

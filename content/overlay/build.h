@@ -254,9 +254,17 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
  */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
 
-/* Like build_put, for a leaf with which a file can begin. If build.stamps is set, the cache keeps
- * its summary, because a build cannot read a block back while it is being uploaded. */
-int build_put_first_leaf(struct build *build, const struct buf *block, struct link *ret);
+/* A leaf for build_put_leaves, which sets *@ret to its link. */
+struct new_leaf {
+	struct buf block;
+	/* A file can begin with the leaf. If build.stamps is set, the cache then keeps its summary,
+	 * because a build cannot read a block back while it is being uploaded. */
+	bool can_be_first;
+	struct link *ret;
+};
+
+/* Works like build_put for up to SHA256_MANY leaves, which it hashes together. */
+int build_put_leaves(struct build *build, const struct new_leaf *leaves, size_t n);
 
 /* Visits a block for build_walk. Returns 1 to visit its links too, 0 to skip them, or -errno. */
 typedef int (*build_visit_fn)(void *arg, struct known_block *known);

@@ -1,9 +1,12 @@
 /* The block cache of a build, through which it reads and uploads blocks. */
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
 #include "content/overlay/build.h"
+#include "types/cid_block.h"
 #include "types/hash.h"
+#include "types/sha256_many.h"
 #include "types/sqlite.h"
 #include "types/unixfs_names.h"
 
@@ -245,37 +248,49 @@ static int upload_block(struct build *build, const struct cid *cid, const void *
 }
 
 /* In a file that was built here, only the first block has an mtime, which identifies that block. */
-static int put(struct build *build, const struct buf *block, uint64_t below, bool is_first_leaf,
-	       struct link *ret)
+static int put(struct build *build, const struct cid *cid, const struct buf *block, uint64_t below,
+	       bool is_first_leaf, struct link *ret)
 {
 	struct known_block *known = NULL;
 	struct unixfs decoded;
-	struct cid cid;
 	bool stays;
-	int r;
+	int r = unixfs_decode(cid, block->data, block->len, &decoded);
 
-	cid_of_block(CODEC_DAG_PB, block->data, block->len, &cid);
-	r = unixfs_decode(&cid, block->data, block->len, &decoded);
 	if (r < 0)
 		return r;
 	stays = is_folder(&decoded) || (decoded.has_time && build->is_one_file);
 	if (stays || (build->stamps && (decoded.has_time || decoded.n_links > 0 || is_first_leaf)))
-		r = cache_block(build, &cid, block, &decoded, stays, &known);
+		r = cache_block(build, cid, block, &decoded, stays, &known);
 	if (r == 0 && stays && known)
 		known->is_unsent = true;
 	else if (r == 0)
-		r = upload_block(build, &cid, block->data, block->len);
-	return r < 0 ? r : build_link(build, &cid, below + block->len, ret);
+		r = upload_block(build, cid, block->data, block->len);
+	return r < 0 ? r : build_link(build, cid, below + block->len, ret);
 }
 
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
 {
-	return put(build, block, below, false, ret);
+	struct cid cid;
+
+	cid_of_block(CODEC_DAG_PB, block->data, block->len, &cid);
+	return put(build, &cid, block, below, false, ret);
 }
 
-int build_put_first_leaf(struct build *build, const struct buf *block, struct link *ret)
+int build_put_leaves(struct build *build, const struct new_leaf *leaves, size_t n)
 {
-	return put(build, block, 0, true, ret);
+	struct sha256_message messages[SHA256_MANY];
+	struct cid cid;
+	int r = 0;
+
+	assert(n <= SHA256_MANY);
+	for (size_t i = 0; i < n; i++)
+		messages[i] = (struct sha256_message){ leaves[i].block.data, leaves[i].block.len };
+	sha256_many(messages, n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		cid_of_sha256(CODEC_DAG_PB, messages[i].digest, &cid);
+		r = put(build, &cid, &leaves[i].block, 0, leaves[i].can_be_first, leaves[i].ret);
+	}
+	return r;
 }
 
 static int visit_block(struct known_block *known, build_visit_fn visit, void *arg,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "content/overlay/build.h"
+#include "types/sha256_many.h"
 #include "types/unixfs_cursor.h"
 
 /* Copying a byte of a file counts as this much less work than processing a byte of links. */
@@ -26,7 +27,10 @@ struct file {
 	size_t n_extents;
 	uint64_t size;
 	const struct unixfs *attr;
-	struct buf bytes, block;     /* scratch buffers for a leaf */
+	/* The first @n_leaves are built, and wait to be hashed together. */
+	struct new_leaf leaves[SHA256_MANY];
+	size_t n_leaves;
+	struct buf bytes;            /* scratch buffer for a leaf */
 	struct unixfs_cursor cursor; /* reads the base */
 	/* The block of the base that was last read at each depth, modulo BUILD_DEPTH_MAX. */
 	struct path_block path[BUILD_DEPTH_MAX];
@@ -256,10 +260,12 @@ static int end_parent(struct file *file, struct parent *parent, uint64_t from, i
 	return r;
 }
 
-static int new_leaf(struct file *file, uint64_t from, size_t n, struct link *ret)
+/* Takes an early leaf, or builds one. @ret is valid only after put_leaves. */
+static int begin_leaf(struct file *file, uint64_t from, size_t n, struct link *ret)
 {
 	struct build *build = file->build;
 	const struct version_io *io = build->io;
+	struct new_leaf *built = &file->leaves[file->n_leaves];
 	struct leaf leaf;
 	struct cid cid;
 	size_t bytes;
@@ -272,18 +278,51 @@ static int new_leaf(struct file *file, uint64_t from, size_t n, struct link *ret
 		return build_link(build, &cid, bytes, ret);
 	}
 	buf_reset(&file->bytes);
-	buf_reset(&file->block);
+	buf_reset(&built->block);
 	r = buf_reserve(&file->bytes, n);
 	if (r == 0)
 		r = read_bytes(file, from, file->bytes.data, n);
 	if (r == 0)
-		r = unixfs_write_leaf(file->bytes.data, n, attr_for(file, from, n), &file->block);
+		r = unixfs_write_leaf(file->bytes.data, n, attr_for(file, from, n), &built->block);
 	if (r < 0)
 		return r;
 	/* The leaf of a hole is shared, so another file can begin with it. */
-	if (from == 0 || is_hole(file, from, from + n))
-		return build_put_first_leaf(build, &file->block, ret);
-	return build_put(build, &file->block, 0, ret);
+	built->can_be_first = from == 0 || is_hole(file, from, from + n);
+	built->ret = ret;
+	file->n_leaves++;
+	return 0;
+}
+
+/* Hashes and uploads the waiting leaves, or drops them if @r is an error. */
+static int put_leaves(struct file *file, int r)
+{
+	const size_t n = file->n_leaves;
+
+	file->n_leaves = 0;
+	return r < 0 ? r : build_put_leaves(file->build, file->leaves, n);
+}
+
+/* Adds up to SHA256_MANY new leaves that begin at @at, and stops at a hole. */
+static int add_leaves(struct file *file, struct parent *parent, uint64_t at, uint64_t end)
+{
+	const size_t room = smaller(SHA256_MANY, file->build->limits->file_width - parent->n);
+	struct part children[SHA256_MANY];
+	size_t n = 0;
+	int r = 0;
+
+	while (r == 0 && n < room && at < end) {
+		const uint64_t bytes = smaller(span(file, 0), end - at);
+
+		if (is_hole(file, at, at + bytes))
+			break;
+		children[n] = (struct part){ .bytes = bytes };
+		r = begin_leaf(file, at, (size_t)bytes, &children[n++].link);
+		at += bytes;
+	}
+	r = put_leaves(file, r);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = add_child(parent, &children[i]);
+	return r;
 }
 
 static int new_tree(struct file *file, unsigned height, uint64_t from, uint64_t bytes,
@@ -298,9 +337,14 @@ static int fill(struct file *file, struct parent *parent, unsigned height, uint6
 	while (r == 0 && from + parent->bytes < end &&
 	       parent->n < file->build->limits->file_width) {
 		const uint64_t at = from + parent->bytes;
+		const uint64_t bytes = smaller(span(file, height), end - at);
 		struct part child;
 
-		r = new_tree(file, height, at, smaller(span(file, height), end - at), &child);
+		if (height == 0 && !is_hole(file, at, at + bytes)) {
+			r = add_leaves(file, parent, at, end);
+			continue;
+		}
+		r = new_tree(file, height, at, bytes, &child);
 		if (r == 0)
 			r = add_child(parent, &child);
 	}
@@ -322,7 +366,7 @@ static int new_tree(struct file *file, unsigned height, uint64_t from, uint64_t 
 		return 0;
 	}
 	if (height == 0)
-		r = new_leaf(file, from, (size_t)bytes, &ret->link);
+		r = put_leaves(file, begin_leaf(file, from, (size_t)bytes, &ret->link));
 	else
 		r = end_parent(file, &parent, from,
 			       fill(file, &parent, height - 1, from, from + bytes), ret);
@@ -495,7 +539,8 @@ out:
 	}
 	unixfs_cursor_deinit(&file.cursor);
 	buf_deinit(&file.bytes);
-	buf_deinit(&file.block);
+	for (size_t i = 0; i < SHA256_MANY; i++)
+		buf_deinit(&file.leaves[i].block);
 	buf_deinit(&extents);
 	return r;
 }

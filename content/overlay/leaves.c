@@ -44,20 +44,20 @@ bool leaf_is_present(const struct map *map, const struct leaf *leaf)
 	       memcmp(&now, leaf, sizeof(now)) == 0;
 }
 
-int leaf_build(const struct redo *log, const struct leaf *leaf, struct buf *bytes, struct buf *ret)
+int leaf_build(const struct redo *log, const struct leaf *leaf, struct buf *ret)
 {
+	uint8_t *to = NULL;
 	int r;
 
-	buf_reset(bytes);
 	buf_reset(ret);
-	r = buf_reserve(bytes, leaf_size(leaf));
+	r = unixfs_write_blank_leaf(leaf_size(leaf), ret, &to);
 	for (size_t i = 0; r == 0 && i < LEAF_PIECES && leaf->pieces[i].bytes > 0; i++) {
 		const struct extent piece = { .end = leaf->pieces[i].bytes,
 					      .segment = leaf->pieces[i].segment,
 					      .at = leaf->pieces[i].at };
 
-		r = redo_read(log, &piece, 0, bytes->data + bytes->len, (size_t)piece.end);
-		bytes->len += (size_t)piece.end;
+		r = redo_read(log, &piece, 0, to, (size_t)piece.end);
+		to += piece.end;
 	}
-	return r < 0 ? r : unixfs_write_leaf(bytes->data, bytes->len, NULL, ret);
+	return r;
 }

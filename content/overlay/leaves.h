@@ -35,6 +35,6 @@ size_t leaf_size(const struct leaf *leaf);
 /* Returns whether the file in @map still has the leaf's bytes at the same position of the log. */
 bool leaf_is_present(const struct map *map, const struct leaf *leaf);
 
-/* Replaces the content of @ret by the UnixFS block of the leaf, without mode or mtime. @bytes is a
- * scratch buffer. Needs no lock. Returns 0 or -errno; -EIO if the log has dropped the bytes. */
-int leaf_build(const struct redo *log, const struct leaf *leaf, struct buf *bytes, struct buf *ret);
+/* Replaces the content of @ret by the UnixFS block of the leaf, without mode or mtime. Needs no
+ * lock. Returns 0 or -errno; -EIO if the log has dropped the bytes. */
+int leaf_build(const struct redo *log, const struct leaf *leaf, struct buf *ret);

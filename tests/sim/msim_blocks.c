@@ -383,7 +383,9 @@ static struct link put_first_block(struct msim_build *build, const struct msim_n
 		cid_of_block(CODEC_DAG_PB, block.data, block.len, &leaf);
 		/* A change of the mode or time does not send the bytes again. */
 		if (!node->base)
-			assert_int_equal(0, build_put_first_leaf(&build->build, &block, &link));
+			assert_int_equal(
+			    0, build_put_leaves(&build->build,
+						&(struct new_leaf){ block, true, &link }, 1));
 		below = block.len;
 		buf_reset(&block);
 		assert_int_equal(0, unixfs_write_child(&leaf, below, &block));

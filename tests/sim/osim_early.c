@@ -19,18 +19,16 @@ static size_t n_kept;
 
 static void keep(const struct overlay *overlay, const struct inode *file, uint64_t off, size_t n)
 {
-	struct buf bytes = BUF_INIT(0);
 	struct leaf leaf;
 
 	if (!leaf_find(overlay->log.map, file->content, off, n, &leaf))
 		return;
 	assert_true(leaf_is_present(overlay->log.map, &leaf));
 	kept[n_kept % KEPT].leaf = leaf;
-	if (leaf_build(&overlay->log, &leaf, &bytes, &kept[n_kept % KEPT].block) == 0)
+	if (leaf_build(&overlay->log, &leaf, &kept[n_kept % KEPT].block) == 0)
 		n_kept++;
 	else
 		kept[n_kept % KEPT].leaf.content = 0;
-	buf_deinit(&bytes);
 }
 
 void osim_build_early(uint64_t number)

@@ -450,3 +450,25 @@ int main(void)
 {
 	return unit_run(seed_start, NULL);
 }
+
+TEST(a_blank_leaf_that_is_filled_equals_a_written_one)
+{
+	static const size_t around[] = { 17, 128, 16384, UNIXFS_LEAF_BYTES };
+	static uint8_t content[UNIXFS_LEAF_BYTES + 1];
+
+	memset(content, 'x', sizeof(content));
+	for (size_t i = 0; i < ARRAY_LEN(around); i++) {
+		for (size_t n = around[i] - 16; n <= around[i] + 1; n++) {
+			struct buf written = BUF_INIT(0), filled = BUF_INIT(0);
+			uint8_t *to;
+
+			assert_int_equal(0, unixfs_write_leaf(content, n, NULL, &written));
+			assert_int_equal(0, unixfs_write_blank_leaf(n, &filled, &to));
+			memcpy(to, content, n);
+			assert_int_equal(written.len, filled.len);
+			assert_memory_equal(written.data, filled.data, written.len);
+			buf_deinit(&written);
+			buf_deinit(&filled);
+		}
+	}
+}
