@@ -111,7 +111,7 @@ void block_put(struct content *content, const struct cid *cid, const uint8_t *da
 void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n)
 {
 	block_put(content, cid, data, n);
-	blocks_evict(content, CONTENT_CACHE_BYTES);
+	blocks_evict(content, content->blocks.max_bytes);
 	content->used_ms = clock_mono_ms();
 }
 

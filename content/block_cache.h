@@ -20,11 +20,6 @@
 
 struct unixfs_index;
 
-/* The cache's target size in bytes. The cache can grow beyond this size while tasks run. After
- * tasks_resume (scheduler.h) has run the tasks that were waiting, it shrinks the cache to this
- * size. */
-#define CONTENT_CACHE_BYTES ((size_t)64 << 20)
-
 /* How far the search for a block goes, from the widest search to the narrowest. */
 enum block_reach {
 	/* Waits up to 15 s (CONTENT_TIMEOUT_MS) for other IPFS nodes to send the block. */
@@ -76,6 +71,9 @@ struct blocks {
 	struct hash_table by_cid;
 	size_t bytes;    /* memory that the entries use */
 	struct list lru; /* all entries, the most recently used one first */
+	/* The cache can grow beyond this size while tasks run. After tasks_resume (scheduler.h) has
+	 * run the tasks that were waiting, it shrinks the cache to this size. */
+	size_t max_bytes;
 
 	struct list wanted;     /* blocks to read from Kubo's files for waiting tasks */
 	struct list read_ahead; /* blocks to read from Kubo's files when @wanted is empty */
@@ -136,7 +134,7 @@ void block_set_data(struct block *block, int status, const void *bytes, size_t n
 void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Copies a block into the cache, and then evicts entries until the cache uses at most
- * CONTENT_CACHE_BYTES. Use it for the blocks that this peer builds for a new version of a pin. Do
+ * blocks.max_bytes. Use it for the blocks that this peer builds for a new version of a pin. Do
  * not call it from a task. */
 void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 

@@ -32,6 +32,15 @@
 #define TICK_MS 100
 #define IDLE_MS 60000 /* The block cache is emptied when it has been unused for this long. */
 
+/* The overlay, the cached nodes and the cached blocks each get one of so many parts of the memory.
+ * Storing the overlay takes two more parts. The rest is left to Kubo and other programs. */
+#define MEMORY_PARTS 16
+/* A smaller cache would evict blocks that were read ahead before a program has used them. */
+#define CACHE_BYTES_MIN ((uint64_t)24 << 20)
+#define CACHE_BYTES_MAX ((uint64_t)64 << 20)
+#define NODE_BYTES 384   /* the usual memory of a node, with its name and CID */
+#define CHANGE_BYTES 256 /* the usual memory of a change; a new file is two changes */
+
 static void on_timer(uv_timer_t *timer);
 
 /* Makes the timer fire in @ms, unless it is already due earlier. */
@@ -135,6 +144,24 @@ static int open_parts(struct content *content, const struct content_options *opt
 	return r;
 }
 
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* Sizes the block cache and lowers @limits for a machine with @memory bytes. A version is due at
+ * about half of the goal, so that programs can continue to write while it is stored. */
+static void divide_memory(struct content *content, uint64_t memory, struct overlay_limits *limits)
+{
+	const uint64_t part = (memory > 0 ? memory : UINT64_MAX) / MEMORY_PARTS;
+
+	content->blocks.max_bytes =
+	    part < CACHE_BYTES_MIN ? CACHE_BYTES_MIN : smaller(part, CACHE_BYTES_MAX);
+	limits->nodes_kept = smaller(limits->nodes_kept, part / NODE_BYTES);
+	limits->version_changes = smaller(limits->version_changes, part / 2 / CHANGE_BYTES);
+	limits->memory_goal = part;
+}
+
 static void init_overlay(struct content *content, const struct content_options *opt)
 {
 	/* This variable is only for tests, which use it to reach the memory limit with few
@@ -143,6 +170,7 @@ static void init_overlay(struct content *content, const struct content_options *
 	const uint64_t test_mib = test_limit ? strtoul(test_limit, NULL, 10) : 0;
 	struct overlay_limits limits = overlay_usual_limits;
 
+	divide_memory(content, opt->memory, &limits);
 	if (test_mib > 0)
 		limits.memory = test_mib << 20;
 	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);

@@ -177,6 +177,7 @@ struct content_options {
 	struct store *store;
 	const struct kubo_config *kubo; /* NULL if the peer runs offline */
 	const char *data_folder;        /* holds the redo log; NULL makes files/ read-only */
+	uint64_t memory; /* the result of memory_limit (util/memory_limit.h); 0: no limit */
 	/* Where an offline peer finds its unstored changes, and perhaps Kubo's repository. It
 	 * writes nothing there. Both are NULL for other peers. */
 	struct {

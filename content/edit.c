@@ -20,6 +20,14 @@ static struct overlay *overlay_of(const struct content_task *task)
 	return &task->content->overlay;
 }
 
+/* Returns 0 if a change that takes memory may begin, CONTENT_WAIT or -errno. */
+static int admit_change(struct content_task *task)
+{
+	const int r = task_may_change(task);
+
+	return r < 0 ? r : sync_pace_memory(task);
+}
+
 /* ---- files ---- */
 
 /* Lets an open @node follow a rename by another peer. Returns like open_moves_follow, and on
@@ -108,7 +116,7 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 
 	if (!node || !(attr->has_size || attr->has_mode || attr->has_mtime))
 		return content_attr(task, ret);
-	r = task_may_change(task);
+	r = admit_change(task);
 	if (r != 0)
 		return r;
 	r = overlay_set_attr(overlay, node, &change);
@@ -159,7 +167,7 @@ int content_make(struct content_task *task, mode_t mode, const char *link_target
 		 struct content_node *ret)
 {
 	struct node *node = NULL;
-	int r = task_may_change(task);
+	int r = admit_change(task);
 
 	if (r == 0)
 		r = overlay_make(overlay_of(task), task->node, task->name, mode, link_target,
@@ -175,7 +183,7 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 
 	if (!open)
 		return -ENOMEM;
-	r = task_may_change(task);
+	r = admit_change(task);
 	if (r == 0)
 		r = overlay_create(overlay_of(task), task->node, task->name, mode, flags,
 				   &open->file);
@@ -198,7 +206,7 @@ int content_create_unnamed(struct content_task *task, mode_t mode, struct conten
 
 	if (!open)
 		return -ENOMEM;
-	r = task_may_change(task);
+	r = admit_change(task);
 	if (r == 0)
 		r = overlay_create_unnamed(overlay_of(task), task->node, task->name, mode,
 					   &open->file);
@@ -223,7 +231,7 @@ int content_link(struct content_task *task, uint64_t source_node, struct content
 {
 	struct content *content = task->content;
 	struct node *source = node_find(&content->overlay.nodes, source_node), *copy = NULL;
-	int r = source ? task_may_change(task) : -ESTALE;
+	int r = source ? admit_change(task) : -ESTALE;
 
 	if (r == 0)
 		r = overlay_link(&content->overlay, source, task->node, task->name, &copy);
@@ -263,7 +271,7 @@ int content_remove(struct content_task *task, enum content_removal kind)
 int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
 		   unsigned flags)
 {
-	int r = task_may_change(task);
+	int r = admit_change(task);
 
 	if (r == 0)
 		r = overlay_rename(overlay_of(task), task->node, task->name, to_folder, to_name,

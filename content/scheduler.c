@@ -41,7 +41,7 @@ void tasks_resume(struct content *content, struct list *waiters)
 	list_move_all(waiters, &now);
 	while (!list_empty(&now))
 		run_task(container_of(now.next, struct content_task, link));
-	blocks_evict(content, CONTENT_CACHE_BYTES);
+	blocks_evict(content, content->blocks.max_bytes);
 }
 
 void task_resume_and_end_thread(struct content_task *task)

@@ -14,10 +14,6 @@
 #include "types/name.h"
 #include "util/clock.h"
 
-/* How long writers wait for other peers to copy a version. Each MiB of live data in the redo log
- * adds a second. */
-#define COPY_MS 60000
-
 /* ---- the cluster ---- */
 
 int sync_await_name(struct content_task *task, struct change *change)
@@ -226,15 +222,7 @@ int content_fsync(struct content_task *task, struct content_open *open)
 	return r != 0 ? r : durable_sync_task(task);
 }
 
-/* ---- disk space ---- */
-
-/* Returns whether the last version of @change is pinned, but no peer has copied it in time. */
-static bool is_stalled(const struct overlay *overlay, const struct change *change)
-{
-	return change_is_pinned(change) && !change->busy &&
-	       overlay->now_ms >
-		   change->pinned_ms + COPY_MS + (int64_t)(overlay->log.live_data >> 20) * 1000;
-}
+/* ---- disk space and memory ---- */
 
 int sync_await_room(struct content_task *task, int result)
 {
@@ -256,7 +244,7 @@ int sync_await_room(struct content_task *task, int result)
 		if (r < 0) {
 			failure = task->error;
 			obstacle = failure.msg;
-		} else if (r == OVERLAY_WAIT && is_stalled(overlay, change)) {
+		} else if (r == OVERLAY_WAIT && change_is_stalled(overlay, change)) {
 			obstacle = "no peer has copied the last version";
 		} else {
 			expects_room |= r == OVERLAY_WAIT;
@@ -304,7 +292,8 @@ static int store_early(struct content_task *task)
 	if (overlay_expose_drafts(overlay, true) == OVERLAY_WAIT)
 		return CONTENT_WAIT;
 	list_each_entry (struct change, change, &overlay->changes.all, link) {
-		if (change->status < 0 || is_stalled(overlay, change) || task_may_wait(task) < 0 ||
+		if (change->status < 0 || change_is_stalled(overlay, change) ||
+		    task_may_wait(task) < 0 ||
 		    !(change->busy || change_has_version(change) ||
 		      change->bytes > overlay->log.segment_bytes) ||
 		    change_await(overlay, change, redo_next(&overlay->log), task->began_ms) !=
@@ -316,17 +305,27 @@ static int store_early(struct content_task *task)
 	return 0;
 }
 
+int sync_pace_memory(struct content_task *task)
+{
+	struct content *content = task->content;
+
+	if (overlay_pace(&content->overlay) != OVERLAY_WAIT || task_may_wait(task) < 0)
+		return 0;
+	publish_wake(content);
+	return task_wait(task, &content->version_waiters);
+}
+
 int sync_pace_writer(struct content_task *task)
 {
 	struct overlay *overlay = &task->content->overlay;
 
-	if (store_early(task) == CONTENT_WAIT)
+	if (sync_pace_memory(task) == CONTENT_WAIT || store_early(task) == CONTENT_WAIT)
 		return CONTENT_WAIT;
 	if (!redo_is_tight(&overlay->log))
 		return 0;
 	list_each_entry (const struct change, change, &overlay->changes.all, link)
 		if (change->status == 0 && (change->busy || change_has_version(change)) &&
-		    !is_stalled(overlay, change) && task_may_wait(task) == 0)
+		    !change_is_stalled(overlay, change) && task_may_wait(task) == 0)
 			return task_wait(task, &task->content->version_waiters);
 	return 0;
 }

@@ -55,8 +55,12 @@ int sync_await_room(struct content_task *task, int result);
 /* Returns whether the bytes in the redo log take more than a third of the available space. */
 bool sync_log_is_large(const struct content *content);
 
-/* Applies backpressure before a write. Returns CONTENT_WAIT if more data would leave Kubo no disk
- * space for the changes that are being stored, and otherwise 0. */
+/* Applies backpressure before a change that takes memory. Returns CONTENT_WAIT if the unstored
+ * changes have their share of the machine's memory and are being stored, and otherwise 0. */
+int sync_pace_memory(struct content_task *task);
+
+/* Does the same before a write. It also returns CONTENT_WAIT if more data would leave Kubo no disk
+ * space for the changes that are being stored. */
 int sync_pace_writer(struct content_task *task);
 
 /* Returns how many bytes the redo log must leave free on its disk, in addition to the space that

@@ -23,6 +23,7 @@
 #include "folders/waits.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/memory_limit.h"
 
 /* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
  * seconds. */
@@ -229,6 +230,7 @@ int folders_start(struct folders *folders, const struct folders_mount *mount, st
 {
 	const struct cluster_options *opt = &folders->cluster->opt;
 	struct content_options content = { .store = opt->store,
+					   .memory = memory_limit(),
 					   .cluster = callbacks_for_content(folders),
 					   .expire_names = expire_names };
 

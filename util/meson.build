@@ -1,5 +1,5 @@
 util_lib = static_library('util',
-  'base_enc.c', 'buf.c', 'bump.c', 'clock.c', 'err.c', 'fold.c', 'hash_table.c', 'json_write.c', 'log.c', 'mbox.c', 'pace.c', 'path.c', 'plain_text.c', 'program.c', 'spool.c',
+  'base_enc.c', 'buf.c', 'bump.c', 'clock.c', 'err.c', 'fold.c', 'hash_table.c', 'json_write.c', 'log.c', 'mbox.c', 'memory_limit.c', 'pace.c', 'path.c', 'plain_text.c', 'program.c', 'spool.c',
   'quote.c', 'rate.c', 'rfc3339.c', 'spelling.c', 'tar.c', 'timer.c', 'utf8.c', 'varint.c',
   'conf.c', 'conf_check.c', 'conf_env.c', 'conf_store.c', 'duration.c',
   dependencies: [jansson, unistring, uv, threads], include_directories: root_inc)

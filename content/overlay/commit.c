@@ -4,10 +4,14 @@
 #include "content/overlay/internal.h"
 #include "util/clock.h"
 
+uint64_t overlay_memory(const struct overlay *overlay)
+{
+	return overlay->log.memory + overlay->changes.by_name.n * sizeof(struct change);
+}
+
 int overlay_check_memory(struct overlay *overlay)
 {
-	if (overlay->log.memory + overlay->changes.by_name.n * sizeof(struct change) <
-	    overlay->limits.memory)
+	if (overlay_memory(overlay) < overlay->limits.memory)
 		return 0;
 	return err_set(
 	    overlay->error, -ENOSPC,

@@ -40,6 +40,7 @@
  *   budget.c            what the versions of a name may cost
  *   change.c            the table of changed names
  *   schedule.c          when a name is stored
+ *   pacing.c            when writers wait for versions
  *   rebase.c            moving a name to the version of another peer
  * File operations
  *   drafts.c            files that are being written from scratch
@@ -64,6 +65,9 @@
 #include "content/overlay/overlay.h"
 
 /* ---- commit.c ---- */
+
+/* Returns the bytes of memory that the items and names take. */
+uint64_t overlay_memory(const struct overlay *overlay);
 
 /* Checks that the overlay has not reached its memory limit. Returns 0, or -ENOSPC with a reason in
  * @overlay->error. */

@@ -157,6 +157,9 @@ struct overlay_base {
 /* The size limits and delays of an overlay. */
 struct overlay_limits {
 	uint64_t memory; /* maximum bytes of memory for items and names */
+	/* Beyond this much of that memory, writers wait for versions, but are not refused
+	 * (overlay_pace). With 0, they never wait. */
+	uint64_t memory_goal;
 	/* After @version_bytes written bytes or @version_changes changes, a name is stored without
 	 * waiting for a pause in the changes. A draft that reaches @version_bytes is stored
 	 * although it is incomplete, under the separate name NAME.partial-ID. */
@@ -179,12 +182,22 @@ struct overlay_limits {
 /* The default limits. */
 extern const struct overlay_limits overlay_usual_limits;
 
+/* The state of overlay_pace. */
+struct pacing {
+	/* The memory that the last wait could not free, or the least that was in use since. It does
+	 * not count towards the goal. Otherwise one name that cannot be stored would cost the other
+	 * names a version for each operation. */
+	uint64_t stuck_memory;
+	uint64_t wait_seq; /* Writers wait for the changes before this sequence number; 0: none. */
+};
+
 /* The unstored changes of files/, with the nodes and open files that refer to them. */
 struct overlay {
 	struct redo log; /* the redo log, and the map of items */
 	struct nodes nodes;
 	struct changes changes;
 	struct budgets budgets;
+	struct pacing pacing;
 	struct list files; /* the open files, each a struct overlay_file */
 	const struct overlay_base *base;
 	void *arg; /* first argument of the callbacks in @base */
@@ -294,6 +307,16 @@ int overlay_list(const struct overlay *overlay, const struct place *place,
 
 /* Appends the NUL-terminated path of @inode, relative to files/, to @out. */
 int overlay_path(const struct overlay *overlay, const struct inode *inode, struct buf *out);
+
+/* ---- pacing.c ---- */
+
+/* Returns whether the last version of @change is pinned, but no peer has copied it in time. */
+bool change_is_stalled(const struct overlay *overlay, const struct change *change);
+
+/* Decides whether an operation that adds items may begin. Returns OVERLAY_WAIT if the overlay has
+ * reached overlay_limits.memory_goal, and versions that free memory are due or under way. Otherwise
+ * returns 0, also if no version can be stored. */
+int overlay_pace(struct overlay *overlay);
 
 /* ---- entries.c ---- */
 

@@ -146,8 +146,9 @@ EROFS.
 
 A name is normally *stored* as a new, recursive pin when it has not changed for
 2 seconds. A name that keeps changing is stored after 5 minutes, 128 MiB or
-100000 changes. Each version shows the folder at one moment, apart from drafts.
-An entry that is created and removed between two versions causes no new one.
+100000 changes, or earlier on a small machine (see "Memory"). Each version shows
+the folder at one moment, apart from drafts. An entry that is created and
+removed between two versions causes no new one.
 
 ## Choices
 
@@ -224,10 +225,22 @@ last close, through a temporary pin in Kubo. Parts that this Kubo lacks can be
 read only while some version has them. If the file was removed or replaced on
 this peer, its link count is 0.
 
+## Memory
+
+At its start, *pinfs* finds the memory of the machine, or the lowest limit of
+its cgroup and those above it, such as *MemoryMax* or *MemoryHigh* of systemd. A
+sixteenth of that memory caches blocks, but at least 24 and at most 64 MiB.
+
+Another sixteenth is for changes that are not stored yet. When that is full,
+writers wait while a version is being stored. So 512 MB are enough for *pinfs*
+and Kubo to store 200000 small files. If storing fails, or no holder has copied
+the version after a minute and a second for each MiB, writers continue up to the
+limits below, which can exceed the memory of a small machine.
+
 ## Limits
 
-Changes that are not stored yet can take 256 MiB of memory, which is enough for
-about half a million files. Storing that many takes about 800 MB in all. The
+On any machine, unstored changes can take 256 MiB of memory, which is enough for
+about half a million files. Storing that many at once takes about 800 MB. The
 changes can also fill the disk of the data folder, except for at least 96 MiB,
 or a twentieth of a small disk. At these limits, writers wait while a version is
 being stored, and get ENOSPC if none can be stored. See also "When space runs

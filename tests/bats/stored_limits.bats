@@ -67,6 +67,29 @@ is_in_kubo() {
 	wait_for 20 test ! -s "$M/status/files"
 }
 
+# bats test_tags=root
+@test "a small machine stores earlier, but refuses writes no sooner" {
+	mount -t tmpfs limits /sys/fs/cgroup || skip "no file systems can be mounted here"
+	mkdir /sys/fs/cgroup/memory
+	echo $((8 << 20)) | tee /sys/fs/cgroup/memory.high >/sys/fs/cgroup/memory/memory.limit_in_bytes
+	daemon_fresh
+	umount /sys/fs/cgroup
+	mkdir -p {"$F","$D"}/many/{first,second}
+	write_files "$F/many/first" 1300
+	[ "$(pins_count)" -ge 2 ]
+
+	stage "without Kubo, the changes can take more than their share of the memory"
+	sync "$F/many"
+	echo new | tee "$D/many/second/new" >"$F/many/second/new"
+	kubo_stop
+	write_files "$F/many/second" 1300
+	kubo_start
+	wait_for 20 sync "$F/many"
+	write_files "$D/many/first" 1300
+	write_files "$D/many/second" 1300
+	is_in_kubo many "$D/many"
+}
+
 blocks_count() {
 	kubo_rpc repo/stat | jq .NumObjects
 }

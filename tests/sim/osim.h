@@ -114,6 +114,7 @@ struct osim {
 
 	bool calm; /* nothing fails, and nothing happens during an attempt */
 	bool disk_is_full, kubo_is_down, holder_is_away;
+	bool kubo_stays_down, holder_stays_away; /* These two faults also apply while it is calm. */
 	bool is_dead;          /* the process has crashed: its further calls have no effect */
 	unsigned writes_left;  /* disk writes until the process crashes; 0: no limit */
 	uint64_t holder_space; /* 0: unknown, so that versions have no budget */

@@ -462,6 +462,8 @@ static int call_out(struct attempt *attempt, bool needs_kubo)
 		osim_interleave();
 	if (osim.is_dead)
 		return -ESHUTDOWN;
+	if (needs_kubo && osim.kubo_stays_down)
+		return -ECONNREFUSED;
 	return needs_kubo && osim.kubo_is_down && !osim.calm ? -ECONNREFUSED : 0;
 }
 
@@ -649,6 +651,8 @@ static int is_safe(void *arg, const struct cid *cid)
 
 	if (r < 0 || !found)
 		return r < 0 ? r : 1;
+	if (osim.holder_stays_away)
+		return 0;
 	if (osim.calm || (!osim.holder_is_away && sim_chance(70)))
 		found->is_complete = mark(found->cid, found->cid_len);
 	return !found->is_complete && osim.accepts_holes && find_block(cid->bytes, cid->len)

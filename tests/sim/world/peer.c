@@ -21,10 +21,12 @@
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
 #include "types/version_vector.h"
+#include "util/memory_limit.h"
 
 #define PORT 9096
 #define SECRET "5ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2"
 #define MAP_BYTES ((json_int_t)1 << 30)
+#define MEMORY_BYTES ((uint64_t)4 << 30)
 #define START_TIME_MAX MINUTE
 #define STOP_TIME_MAX (10 * SECOND)
 #define CALL_TIME_MAX (30 * MINUTE)
@@ -140,6 +142,12 @@ WRAP("store_verify", int wrapped_store_verify(const struct store_options *option
 WRAP("kubo_local_listener", uid_t wrapped_listener(unsigned port))
 {
 	return KUBO_NO_OWNER;
+}
+
+/* A run must not depend on the memory of the real machine. */
+uint64_t memory_limit(void)
+{
+	return MEMORY_BYTES;
 }
 
 /* The free memory of the one heap says nothing about a peer, and measuring it is slow. */

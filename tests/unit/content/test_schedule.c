@@ -232,3 +232,61 @@ TEST(sync_does_not_wait_for_the_budget)
 	assert_true(changes_safe_until(here) == INT64_MAX);
 	peer_stop();
 }
+
+/* ---- small machines ---- */
+
+#define GOAL_BYTES 8000
+
+/* Writes new files until writers have to wait, but at most @most. Returns their number. */
+static unsigned write_until_paced(unsigned most)
+{
+	unsigned n = 0;
+
+	here->limits.memory_goal = GOAL_BYTES;
+	for (; n < most && overlay_pace(here) == 0; n++)
+		write_new_file();
+	return n;
+}
+
+TEST(a_fast_writer_waits_until_a_version_has_freed_memory)
+{
+	begin(0);
+	for (int i = 0; i < 3; i++) {
+		assert_in_range(write_until_paced(100), 10, 30);
+		assert_int_equal(OVERLAY_WAIT, overlay_pace(here));
+		assert_int_equal(1, run_for(1, NULL, 0));
+	}
+	peer_stop();
+}
+
+TEST(writers_do_not_wait_for_memory_while_no_version_can_be_stored)
+{
+	begin(0);
+	osim.kubo_stays_down = true;
+	write_until_paced(100);
+	assert_int_equal(0, run_for(1, NULL, 0));
+	assert_int_equal(100, write_until_paced(100));
+
+	osim.kubo_stays_down = false;
+	assert_int_equal(1, run_for(15, NULL, 0));
+	assert_in_range(write_until_paced(100), 10, 30);
+	here->is_paused = true;
+	assert_int_equal(100, write_until_paced(100));
+	here->is_paused = false;
+	peer_stop();
+}
+
+TEST(a_holder_that_copies_nothing_delays_writers_once_for_each_share_of_memory)
+{
+	begin(0);
+	osim.holder_stays_away = true;
+	write_until_paced(100);
+	assert_int_equal(1, run_for(50, NULL, 0));
+	assert_int_equal(0, write_until_paced(1));
+	run_for(15, NULL, 0);
+	assert_int_equal(1, write_until_paced(1));
+	assert_int_equal(1, run_for(3, NULL, 0));
+	assert_in_range(write_until_paced(100), 10, 30);
+	osim.holder_stays_away = false;
+	peer_stop();
+}
