@@ -1,5 +1,8 @@
 /* The map is a treap with reference counts. Its priorities come from a keyed hash, so no choice of
- * names can make it deep. */
+ * names can make it deep.
+ *
+ * An insertion or a deletion touches exactly the paths to the key and to its two neighbours, and
+ * leaves them unshared. So its inverse needs no memory. */
 #include "content/overlay/map.h"
 
 #include <assert.h>
@@ -10,12 +13,18 @@
 #include "types/hash.h"
 
 #define MALLOC_OVERHEAD 16
+#define RANK_LENGTH_BITS 6
+#define RANK_DIGIT_BITS 23
+
+_Static_assert(ITEM_VECTOR < 1 << (32 - RANK_LENGTH_BITS - RANK_DIGIT_BITS), "a rank has 32 bits");
 
 struct map {
 	struct map *side[2]; /* the smaller keys, and the greater ones */
 	struct item *item;
 	uint32_t references, priority;
 	uint32_t oldest; /* the lowest item.segment here and below */
+	uint32_t
+	    rank; /* the rank_of the item's key, which spares most searches a look at the item */
 };
 
 size_t item_memory(const struct item *item)
@@ -30,10 +39,23 @@ static void item_release(struct item *item)
 		free(item);
 }
 
-static int compare(const struct key *key, const struct item *item)
+/* Returns a number that never falls when the key rises: the kind, and the length and the leading
+ * bits of the id. That tells small sequence numbers apart as well as hashed inode numbers. */
+static uint32_t rank_of(const struct key *key)
 {
-	if (key->kind != item->kind)
-		return key->kind < item->kind ? -1 : 1;
+	const int zeros = __builtin_clzll(key->id | 1);
+	const uint32_t head = (uint32_t)key->kind << RANK_LENGTH_BITS | (uint32_t)(63 - zeros);
+
+	return head << RANK_DIGIT_BITS | (uint32_t)(key->id << zeros >> (64 - RANK_DIGIT_BITS));
+}
+
+/* Compares @key, whose rank is @rank, with the key of @node. */
+static inline int compare(const struct key *key, uint32_t rank, const struct map *node)
+{
+	const struct item *item = node->item;
+
+	if (rank != node->rank)
+		return rank < node->rank ? -1 : 1;
 	if (key->id != item->id)
 		return key->id < item->id ? -1 : 1;
 	if (key->end != item->end)
@@ -100,49 +122,128 @@ static void rotate(struct map **at, int side)
 	*at = child;
 }
 
-static int insert_leaf(struct map **at, struct item *item)
+/* Makes a leaf of step->added. It takes step->node if there is one. */
+static int insert_leaf(struct map **at, uint32_t rank, struct map_step *step)
 {
+	struct item *item = step->added;
 	const uint64_t numbers[] = { item->kind, item->id, item->end };
-	struct map *leaf = malloc(sizeof(*leaf));
+	struct map *leaf = step->node ? step->node : malloc(sizeof(*leaf));
 
 	if (!leaf)
 		return -ENOMEM;
-	*leaf = (struct map){ .item = item, .references = 1, .oldest = item->segment };
+	step->node = NULL;
+	*leaf =
+	    (struct map){ .item = item, .references = 1, .oldest = item->segment, .rank = rank };
 	leaf->priority = (uint32_t)(hash_short(numbers, sizeof(numbers)) ^
 				    hash_short(item->name, item->name_len));
 	*at = leaf;
 	return 0;
 }
 
-static int insert(struct map **at, const struct key *key, struct item *item)
+/* Inserts step->added, and sets step->removed if it replaces an item. */
+static int insert(struct map **at, const struct key *key, uint32_t rank, struct map_step *step)
 {
-	struct map *node;
+	struct map *node, **child;
+	uint32_t oldest;
 	int order, r;
 
 	if (!*at)
-		return insert_leaf(at, item);
+		return insert_leaf(at, rank, step);
 	r = unshare(at);
 	if (r < 0)
 		return r;
 	node = *at;
-	order = compare(key, node->item);
+	order = compare(key, rank, node);
 	if (order == 0) {
-		item_release(node->item);
-		node->item = item;
-	} else {
-		r = insert(&node->side[order > 0], key, item);
+		step->removed = node->item;
+		node->item = step->added;
+		update_oldest(node);
+		return 0;
 	}
-	update_oldest(node);
-	if (r == 0 && order != 0 && node->side[order > 0]->priority > node->priority)
+	child = &node->side[order > 0];
+	oldest = map_oldest(*child);
+	r = insert(child, key, rank, step);
+	if (r < 0)
+		return r;
+	if ((*child)->priority > node->priority)
 		rotate(at, order > 0);
+	else if ((*child)->oldest != oldest)
+		update_oldest(node);
+	return 0;
+}
+
+/* Moves the node with @key to @step, after it has sunk until it is a leaf. */
+static int extract(struct map **at, const struct key *key, uint32_t rank, struct map_step *step)
+{
+	struct map *node;
+	uint32_t oldest;
+	int order, side, r = *at ? unshare(at) : 0;
+
+	if (r < 0 || !*at)
+		return r;
+	node = *at;
+	order = compare(key, rank, node);
+	if (order == 0 && !node->side[0] && !node->side[1]) {
+		*at = NULL;
+		step->removed = node->item;
+		step->node = node;
+		return 0;
+	}
+	side = order > 0;
+	if (order == 0) {
+		const int rising = !node->side[0] || (node->side[1] && node->side[1]->priority >
+									   node->side[0]->priority);
+
+		r = unshare(&node->side[rising]);
+		if (r < 0)
+			return r;
+		rotate(at, rising);
+		node = *at;
+		side = !rising;
+	}
+	oldest = map_oldest(node->side[side]);
+	r = extract(&node->side[side], key, rank, step);
+	if (map_oldest(node->side[side]) != oldest)
+		update_oldest(node);
 	return r;
 }
 
+void map_confirm(const struct map_step *step)
+{
+	if (step->removed)
+		item_release(step->removed);
+	free(step->node);
+}
+
+void map_undo(struct map **map, const struct map_step *step)
+{
+	struct map_step inverse = { .added = step->removed, .node = step->node };
+	struct key key;
+	int r;
+
+	if (!step->added && !step->removed)
+		return;
+	key = item_key(step->removed ? step->removed : step->added);
+	r = step->removed ? insert(map, &key, rank_of(&key), &inverse)
+			  : extract(map, &key, rank_of(&key), &inverse);
+	assert(r == 0);
+	map_confirm(&inverse);
+}
+
+static void hand_over(const struct map_step *step, struct map_step *ret)
+{
+	if (ret)
+		*ret = *step;
+	else
+		map_confirm(step);
+}
+
 int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
-	    const void *value, size_t size)
+	    const void *value, size_t size, struct map_step *ret)
 {
 	const size_t name_len = strlen(key->name);
 	struct item *item = malloc(sizeof(*item) + name_len + 1 + size);
+	struct map_step step = { .added = item };
 	int r;
 
 	assert(name_len <= UINT8_MAX && size <= UINT16_MAX);
@@ -159,39 +260,21 @@ int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segm
 	memcpy(item->name, key->name, name_len + 1);
 	if (size > 0)
 		memcpy(item->name + name_len + 1, value, size);
-	r = insert(map, key, item);
+	r = insert(map, key, rank_of(key), &step);
 	if (r < 0)
 		free(item);
+	else
+		hand_over(&step, ret);
 	return r;
 }
 
-int map_delete(struct map **map, const struct key *key)
+int map_delete(struct map **map, const struct key *key, struct map_step *ret)
 {
-	struct map *node;
-	int order, side, r = *map ? unshare(map) : 0;
+	struct map_step step = { .added = NULL };
+	const int r = extract(map, key, rank_of(key), &step);
 
-	if (r < 0 || !*map)
-		return r;
-	node = *map;
-	order = compare(key, node->item);
-	if (order == 0 && (!node->side[0] || !node->side[1])) {
-		*map = node->side[0] ? node->side[0] : node->side[1];
-		item_release(node->item);
-		free(node);
-		return 0;
-	}
-	side = order > 0;
-	if (order == 0) { /* the node sinks until it has at most one child */
-		const int rising = node->side[1]->priority > node->side[0]->priority;
-
-		r = unshare(&node->side[rising]);
-		if (r < 0)
-			return r;
-		rotate(map, rising);
-		side = !rising;
-	}
-	r = map_delete(&(*map)->side[side], key);
-	update_oldest(*map);
+	if (r == 0)
+		hand_over(&step, ret);
 	return r;
 }
 
@@ -199,8 +282,10 @@ int map_delete(struct map **map, const struct key *key)
 
 const struct item *map_get(const struct map *map, const struct key *key)
 {
+	const uint32_t rank = rank_of(key);
+
 	while (map) {
-		const int order = compare(key, map->item);
+		const int order = compare(key, rank, map);
 
 		if (order == 0)
 			return map->item;
@@ -211,10 +296,11 @@ const struct item *map_get(const struct map *map, const struct key *key)
 
 const struct item *map_next_of_kind(const struct map *map, const struct key *key)
 {
+	const uint32_t rank = rank_of(key);
 	const struct item *next = NULL;
 
 	while (map) {
-		const bool is_after = compare(key, map->item) < 0;
+		const bool is_after = compare(key, rank, map) < 0;
 
 		if (is_after)
 			next = map->item;

@@ -70,15 +70,28 @@ struct map *map_snapshot(struct map *map);
 /* Drops a reference to a map or snapshot, and frees the items that no other one shares. */
 void map_release(struct map *map);
 
-/* Adds or replaces the item with @key, copying key and value. @seq and @segment become item.seq and
- * item.segment. Pointers to a replaced item become invalid unless a snapshot contains the item.
- * Returns 0, or -ENOMEM with the items unchanged. */
-int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
-	    const void *value, size_t size);
+/* A change of a map that can still be undone. It ends with map_confirm or map_undo. */
+struct map_step {
+	struct item *added, *removed; /* Each of them can be NULL. */
+	struct map *node;             /* the tree node of a deleted item */
+};
 
-/* Deletes the item with @key, if there is one. Pointers to the item become invalid unless a
- * snapshot contains the item. Returns 0, or -ENOMEM with the items unchanged. */
-int map_delete(struct map **map, const struct key *key);
+/* Adds or replaces the item with @key, copying key and value. @seq and @segment become item.seq and
+ * item.segment. If @ret is NULL, the step is confirmed at once. Returns 0, or -ENOMEM with the
+ * items unchanged. */
+int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
+	    const void *value, size_t size, struct map_step *ret);
+
+/* Deletes the item with @key, if there is one. @ret and the result are those of map_put. */
+int map_delete(struct map **map, const struct key *key, struct map_step *ret);
+
+/* Makes @step final. Pointers to the item that it has removed become invalid unless a snapshot
+ * contains the item. */
+void map_confirm(const struct map_step *step);
+
+/* Takes @step back, which cannot fail. All later steps must have been undone, and no snapshot may
+ * have been taken since. */
+void map_undo(struct map **map, const struct map_step *step);
 
 /* Returns the item with @key, or NULL if there is none. */
 const struct item *map_get(const struct map *map, const struct key *key);

@@ -108,28 +108,54 @@ void redo_recount(struct redo *log)
 	map_visit(log->map, UINT32_MAX, count_item, log);
 }
 
+/* Counts @step, and adds it to log->steps, which must have room for it. */
+static int note_step(struct redo *log, const struct map_step *step)
+{
+	if (step->removed)
+		count(log, step->removed, -1);
+	if (step->added)
+		count(log, step->added, 1);
+	return buf_append(&log->steps, step, sizeof(*step));
+}
+
 static int put_item(struct redo *log, const struct key *key, uint64_t seq, uint32_t segment,
 		    const void *value, size_t size)
 {
-	const struct item *old = map_get(log->map, key);
-	int r;
+	struct map_step step;
+	int r = buf_reserve(&log->steps, sizeof(step));
 
-	if (old)
-		count(log, old, -1);
-	r = map_put(&log->map, key, seq, segment, value, size);
-	if (r == 0)
-		count(log, map_get(log->map, key), 1);
-	return r;
+	if (r < 0)
+		return r;
+	r = map_put(&log->map, key, seq, segment, value, size, &step);
+	return r < 0 ? r : note_step(log, &step);
 }
 
 static int delete_item(struct redo *log, const struct key *key)
 {
-	const struct item *old = map_get(log->map, key);
+	struct map_step step;
+	int r = buf_reserve(&log->steps, sizeof(step));
 
-	if (!old)
-		return 0;
-	count(log, old, -1);
-	return map_delete(&log->map, key);
+	if (r < 0)
+		return r;
+	r = map_delete(&log->map, key, &step);
+	return r < 0 ? r : note_step(log, &step);
+}
+
+/* Confirms all steps of a batch, or undoes all. A snapshot could do the same, but each batch would
+ * then copy the paths to its items. */
+static void end_steps(struct redo *log, bool has_failed)
+{
+	const struct map_step *steps = (const void *)log->steps.data;
+
+	for (size_t i = log->steps.len / sizeof(*steps); i-- > 0;) {
+		if (has_failed)
+			map_undo(&log->map, &steps[i]);
+		else
+			map_confirm(&steps[i]);
+	}
+	buf_deinit(&log->steps);
+	if (has_failed)
+		redo_recount(log);
 }
 
 /* Puts the part from @start to @end of an extent that was trimmed. */
@@ -216,6 +242,7 @@ int redo_apply(struct redo *log, uint32_t segment, uint64_t seq, struct pb_reade
 		else
 			r = apply_drop(log, &record);
 	}
+	end_steps(log, r < 0);
 	return r;
 }
 
@@ -370,19 +397,12 @@ static int write_batch(struct redo *log, struct segment *segment, size_t from, c
 
 static int apply_batch(struct redo *log, const struct segment *segment)
 {
-	struct map *before = map_snapshot(log->map);
 	const int r =
 	    redo_apply(log, segment->number, redo_next(log),
 		       pb_reader_of(log->batch.data + RECORDS_AT, log->batch.len - RECORDS_AT));
 
-	if (r == 0) {
-		map_release(before);
-		return 0;
-	}
-	map_release(log->map);
-	log->map = before;
-	redo_recount(log);
-	roll_back(log, segment);
+	if (r < 0)
+		roll_back(log, segment);
 	return r;
 }
 

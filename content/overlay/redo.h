@@ -138,6 +138,7 @@ struct redo {
 	uint64_t free_bytes, written;
 
 	struct buf batch, value; /* the open batch, and a scratch buffer for encoding a value */
+	struct buf steps;        /* the struct map_step of the batch that is being applied */
 	int batch_error;         /* the first error while the open batch was filled, or 0 */
 };
 
@@ -288,7 +289,7 @@ int redo_add_segment(struct redo *log, uint32_t number);
 void redo_add(struct redo *log, const struct record *record);
 
 /* Applies the records of the batch @seq, which is stored in @segment, to the map. Returns 0, or
- * -ENOMEM with only some of them applied. */
+ * -ENOMEM with none of them applied. */
 int redo_apply(struct redo *log, uint32_t segment, uint64_t seq, struct pb_reader records);
 
 /* Recomputes the counters of live bytes and of memory from the map. */

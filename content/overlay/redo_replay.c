@@ -433,9 +433,9 @@ static int apply_names(struct map **names, const struct batch *batch)
 	while (r == 0 && record_next(&records, &record) == 1) {
 		if (record.key.kind == ITEM_NAME && record.op == RECORD_PUT)
 			r = map_put(names, &record.key, batch->head.seq, 0, record.value,
-				    record.size);
+				    record.size, NULL);
 		else if (record.key.kind == ITEM_NAME && record.op == RECORD_DELETE)
-			r = map_delete(names, &record.key);
+			r = map_delete(names, &record.key, NULL);
 	}
 	return r;
 }

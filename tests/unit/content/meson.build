@@ -13,6 +13,9 @@ test('changes', executable('test_changes', 'test_changes.c', link_whole: content
 test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)
 
+test('overlay_map', executable('test_map', 'test_map.c', link_args: '-Wl,--wrap=malloc',
+  dependencies: [overlay_dep, sodium, unit]), suite: one_thread, protocol: 'tap', env: test_env)
+
 test('actors', executable('test_actors', 'test_actors.c',
   link_args: '-Wl,--wrap=fdatasync', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)

@@ -43,7 +43,7 @@ static void assert_violates(long number)
 
 static void lose_item(enum item_kind kind, uint64_t id, const char *name)
 {
-	assert_int_equal(0, map_delete(&here->log.map, &(struct key){ kind, id, 0, name }));
+	assert_int_equal(0, map_delete(&here->log.map, &(struct key){ kind, id, 0, name }, NULL));
 }
 
 BROKEN_TEST(an_inode_without_entry_is_detected)
