@@ -52,7 +52,7 @@ void blocking_kubo_deinit(struct blocking_kubo *kubo)
 	uv_close((uv_handle_t *)&kubo->tick, NULL);
 	if (kubo->client)
 		kubo_close(kubo->client, NULL, NULL);
-	/* uv_run returns early if on_read has called uv_stop. */
+	/* uv_run returns early if a callback has called uv_stop. */
 	while (uv_run(&kubo->loop, UV_RUN_DEFAULT) != 0)
 		;
 	uv_loop_close(&kubo->loop);
@@ -68,6 +68,9 @@ static void on_done(void *arg, int status, const struct err *e)
 	kubo->status = status;
 	if (status < 0)
 		kubo->error = *e;
+	/* A quick answer arrives in the timer that has sent the request. The loop would then wait
+	 * for events until the next tick. */
+	uv_stop(&kubo->loop);
 }
 
 /* Runs the loop until the request has ended, and returns its status. @r is the result of the
