@@ -30,8 +30,10 @@
 #define REST_MS (5 * 60 * 1000) /* the longest sleep of an idle publisher */
 #define PAUSE_CHECK_MS 100
 #define ASK_MS 5000 /* The members are asked for a block that has not arrived in this time. */
-/* The blocks of a hold are first hashed when its version has not been safe for HOLD_CHECK_MS. */
+/* The blocks of a hold are first hashed when its version has not been safe for HOLD_CHECK_MS. A
+ * version of many files gets more time, because its holder is still hashing the same blocks. */
 #define HOLD_CHECK_MS 1500
+#define HOLD_CHECK_FILES_PER_MS 3
 #define HOLD_REST_FACTOR 10
 #define HOLD_REST_MAX_MS 60000
 /* After so many lost holds, the uploads of a name exclude garbage collections. Otherwise, frequent
@@ -252,9 +254,10 @@ static int hash_next_hold(struct publisher *publisher)
 	const struct hold *holds = (const void *)change->holds.data;
 	const size_t n_holds = change->holds.len / sizeof(*holds);
 	const int64_t began_ms = clock_mono_ms(), age_ms = began_ms - change->pinned_ms;
+	const int64_t n_files = (int64_t)(change->built.len / sizeof(uint64_t));
 	int r;
 
-	if (age_ms < HOLD_CHECK_MS ||
+	if (age_ms < HOLD_CHECK_MS + n_files / HOLD_CHECK_FILES_PER_MS ||
 	    (began_ms < change->hold_due_ms && change->hold_checked_ms >= change->pinned_ms))
 		return 0;
 	/* The newest holds of a new version go first. */
