@@ -91,7 +91,12 @@ export function changeList(choose, signal) {
 	const changedFiles = comparisonsInView(signal);
 	const list = element('ul', { class: 'times' });
 	const remark = element('p', { class: 'muted', role: 'status' }, 'Reading the history …');
-	const older = button('Show older changes', 'quiet', async () => (await load())[0]?.querySelector('button')?.focus(), { hidden: true });
+	const older = button('Show older changes', 'quiet', async () => {
+		const [first] = await load();
+
+		first?.querySelector('button')?.focus();
+		first?.scrollIntoView({ block: 'center' });
+	}, { hidden: true });
 	let until;
 
 	function folderLines(folder) {
