@@ -3,8 +3,10 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "types/sha256_many.h"
 #include "util/clock.h"
 
 /* ---- first blocks ---- */
@@ -138,47 +140,83 @@ static struct unixfs attr_to_store(const struct inode *inode)
 				.mtime_ns = inode->attr.mtime_ns };
 }
 
-static int build_symlink(struct build *build, const struct inode *inode, const struct unixfs *attr,
-			 struct link *ret)
+/* Reads the first @n bytes of content that has no base, and leaves its holes as they are in @to. */
+static int read_new_content(const struct build *build, uint64_t content, uint8_t *to, size_t n)
 {
-	struct buf block = BUF_INIT(0);
-	char target[PATH_MAX] = "";
-	const size_t n =
-	    inode->attr.size < sizeof(target) ? (size_t)inode->attr.size : sizeof(target);
-	int r;
-
-	map_each (item, build->map, ITEM_EXTENT, inode->content) {
+	map_each (item, build->map, ITEM_EXTENT, content) {
 		const struct extent extent = extent_of(item);
+		const uint64_t end = extent.end < n ? extent.end : n;
+		int r = 0;
 
-		if (extent.end > n)
-			continue;
-		r = redo_read(build->log, &extent, extent.start, target + extent.start,
-			      (size_t)(extent.end - extent.start));
-		if (r < 0)
+		if (extent.start < end)
+			r = redo_read(build->log, &extent, extent.start, to + extent.start,
+				      (size_t)(end - extent.start));
+		if (r < 0 || end == n)
 			return r;
 	}
-	r = unixfs_write_link(target, n, attr, &block);
+	return 0;
+}
+
+/* New files and symbolic links that have one block each, and wait to be hashed together. */
+struct small_files {
+	struct new_leaf leaves[SHA256_MANY];
+	size_t n;
+};
+
+static int put_small_files(struct build *build, struct small_files *files)
+{
+	const size_t n = files->n;
+
+	files->n = 0;
+	return n > 0 ? build_put_leaves(build, files->leaves, n) : 0;
+}
+
+/* Encodes the block of @inode. put_small_files sets @ret. */
+static int add_small_file(const struct build *build, const struct inode *inode,
+			  struct small_files *files, struct link *ret)
+{
+	const bool is_link = S_ISLNK(inode->attr.mode);
+	const size_t n =
+	    is_link && inode->attr.size > PATH_MAX ? PATH_MAX : (size_t)inode->attr.size;
+	const struct unixfs attr = attr_to_store(inode);
+	struct new_leaf *leaf = &files->leaves[files->n++];
+	uint8_t *bytes = calloc(1, n + 1);
+	int r;
+
+	if (!bytes)
+		return -ENOMEM;
+	buf_reset(&leaf->block);
+	leaf->can_be_first = true;
+	leaf->ret = ret;
+	r = read_new_content(build, inode->content, bytes, n);
 	if (r == 0)
-		r = build_put(build, &block, 0, ret);
-	buf_deinit(&block);
+		r = is_link ? unixfs_write_link((const char *)bytes, n, &attr, &leaf->block)
+			    : unixfs_write_leaf(bytes, n, &attr, &leaf->block);
+	free(bytes);
 	return r;
 }
 
-/* Builds a file or a symbolic link. */
-static int build_leaf(struct build *build, const struct inode *inode, struct link *ret)
+/* Builds a file or a symbolic link. If it is added to @small, @ret is set later. */
+static int build_leaf(struct build *build, const struct inode *inode, struct small_files *small,
+		      struct link *ret)
 {
 	const bool continues = build->trusted && inode->built.seq == build->trusted;
 	const struct base *base = continues ? &inode->built : &inode->base;
 	const uint64_t after = continues ? base->seq : 0;
 	const struct unixfs attr = attr_to_store(inode);
-	int r = 1;
+	/* A missing block of the base ends the build, and carry.c then needs the earlier links. */
+	int r = cid_defined(&base->cid) ? put_small_files(build, small) : 0;
 
+	if (r < 0)
+		return r;
 	if (cid_defined(&base->cid) && inode->changed <= after)
 		return link_base(build, base, inode->parent != OVERLAY_ROOT, ret);
-	if (S_ISLNK(inode->attr.mode) && !cid_defined(&base->cid))
-		return build_symlink(build, inode, &attr, ret);
-	if (!cid_defined(&base->cid) || (S_ISREG(inode->attr.mode) && !inode->attr.provisional))
-		r = build_file(build, inode->content, after, base, inode->attr.size, &attr, ret);
+	if (!cid_defined(&base->cid) &&
+	    (S_ISLNK(inode->attr.mode) || inode->attr.size <= build->limits->leaf_bytes))
+		return add_small_file(build, inode, small, ret);
+	if (cid_defined(&base->cid) && (!S_ISREG(inode->attr.mode) || inode->attr.provisional))
+		return change_attr(build, &base->cid, &attr, 0, ret);
+	r = build_file(build, inode->content, after, base, inode->attr.size, &attr, ret);
 	return r == 1 ? change_attr(build, &base->cid, &attr, 0, ret) : r;
 }
 
@@ -251,25 +289,33 @@ out:
 
 static int build_leaves(struct build *build, const struct visit *visits, size_t n)
 {
-	struct inode inode;
 	int r = buf_reserve(&build->results, n * sizeof(struct built));
+	struct built *results = (void *)build->results.data;
+	struct small_files small = { .n = 0 };
+	struct inode inode;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		struct built built = { 0 };
+		struct built *built = &results[i];
 
-		if (find_inode(build, &visits[i], &inode, &built)) {
-			built.number = inode.number;
-			built.content = inode.content;
-			built.size = inode.attr.size;
-			built.is_folder = S_ISDIR(inode.attr.mode) && !inode.attr.provisional;
+		*built = (struct built){ 0 };
+		if (find_inode(build, &visits[i], &inode, built)) {
+			built->number = inode.number;
+			built->content = inode.content;
+			built->size = inode.attr.size;
+			built->is_folder = S_ISDIR(inode.attr.mode) && !inode.attr.provisional;
 		}
-		build->current = built;
-		if (built.number && !built.is_folder)
-			r = build_leaf(build, &inode, &built.link);
-		built.untouched = built.link;
+		build->current = *built;
+		if (built->number && !built->is_folder)
+			r = build_leaf(build, &inode, &small, &built->link);
+		if (r == 0 && (small.n == SHA256_MANY || i + 1 == n))
+			r = put_small_files(build, &small);
 		if (r == 0)
-			r = buf_append(&build->results, &built, sizeof(built));
+			build->results.len += sizeof(*built);
 	}
+	for (size_t i = 0; i < build->results.len / sizeof(*results); i++)
+		results[i].untouched = results[i].link;
+	for (size_t i = 0; i < SHA256_MANY; i++)
+		buf_deinit(&small.leaves[i].block);
 	return r;
 }
 
