@@ -1,0 +1,32 @@
+/* The free space of a disk, counting inodes. */
+#include "tests/lib/unit.h"
+
+#include "util/disk_space.h"
+
+/* Returns the space of a disk of 1000 bytes, of which 600 are free. */
+static struct disk_space with_inodes(uint64_t n_free, uint64_t n_all)
+{
+	return disk_space_of(&(struct statvfs){ .f_frsize = 10,
+						.f_blocks = 100,
+						.f_bavail = 60,
+						.f_files = n_all,
+						.f_favail = n_free });
+}
+
+TEST(a_disk_is_as_free_as_the_smaller_share_of_its_bytes_and_inodes)
+{
+	assert_int_equal(600, with_inodes(7, 10).free);
+	assert_false(with_inodes(7, 10).is_inode_bound);
+	assert_int_equal(200, with_inodes(2, 10).free);
+	assert_int_equal(800, with_inodes(2, 10).inode_bytes);
+	assert_true(with_inodes(2, 10).is_inode_bound);
+	assert_int_equal(0, with_inodes(0, 10).free);
+	assert_int_equal(500, with_inodes(UINT64_MAX / 2, UINT64_MAX).free);
+}
+
+TEST(inodes_without_a_fixed_number_do_not_count)
+{
+	assert_int_equal(600, with_inodes(0, 0).free);
+	assert_int_equal(600, with_inodes(UINT64_MAX, 10).free);
+	assert_int_equal(0, with_inodes(UINT64_MAX, 10).inode_bytes);
+}

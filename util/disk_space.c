@@ -1,0 +1,57 @@
+#include "util/disk_space.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NEARLY_FULL_PART 4
+
+struct disk_space disk_space_of(const struct statvfs *disk)
+{
+	struct disk_space space = { .size = (uint64_t)disk->f_blocks * disk->f_frsize,
+				    .free = (uint64_t)disk->f_bavail * disk->f_frsize };
+	double share;
+
+	/* A disk without a limit reports no inodes at all, or more free ones than it has. */
+	if (disk->f_favail >= disk->f_files)
+		return space;
+	share = (double)space.size * (double)disk->f_favail / (double)disk->f_files;
+	if (share >= (double)space.size)
+		return space;
+	space.inode_bytes = space.size - (uint64_t)share;
+	space.is_inode_bound = (uint64_t)share < space.free;
+	if (space.is_inode_bound)
+		space.free = (uint64_t)share;
+	return space;
+}
+
+bool disk_space_measure(const char *path, struct disk_space *ret)
+{
+	struct statvfs disk;
+
+	if (statvfs(path, &disk) < 0 || disk.f_blocks == 0)
+		return false;
+	*ret = disk_space_of(&disk);
+	return true;
+}
+
+bool disk_space_lacks_inodes(const char *path)
+{
+	struct disk_space space;
+	char copy[PATH_MAX];
+
+	if (!path || !*path)
+		return false;
+	snprintf(copy, sizeof(copy), "%s", path);
+	return (disk_space_measure(path, &space) || disk_space_measure(dirname(copy), &space)) &&
+	       space.is_inode_bound && space.free < space.size / NEARLY_FULL_PART;
+}
+
+const char *disk_space_strerror(const char *path, int r)
+{
+	return r == -ENOSPC && disk_space_lacks_inodes(path)
+		   ? "No space left on device, which " DISK_LACKS_INODES
+		   : strerror(-r);
+}

@@ -1,0 +1,34 @@
+/*
+ * The free space of a disk, counting inodes as well as bytes. Each file takes an inode, so small
+ * files can fill a disk that has many free bytes. Any thread may call these functions.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/statvfs.h>
+
+/* All sizes are in bytes. A share of the inodes counts as the same share of @size. */
+struct disk_space {
+	uint64_t size;
+	uint64_t free;        /* the smaller one of the free bytes and the free inodes */
+	uint64_t inode_bytes; /* the used inodes; 0 if the disk has no fixed number of them */
+	bool is_inode_bound;  /* The inodes determine @free. */
+};
+
+/* The words of messages for a disk that lacks inodes. */
+#define DISK_LACKS_INODES "has too few free inodes (see df -i)"
+
+/* Returns the space that @disk describes. */
+struct disk_space disk_space_of(const struct statvfs *disk);
+
+/* Measures the disk of @path. Returns false if that fails, or if the disk reports no size. */
+bool disk_space_measure(const char *path, struct disk_space *ret);
+
+/* Returns whether the disk of @path is nearly full because of its inodes. @path may also be a file
+ * that could not be created, and NULL or empty if it is unknown. */
+bool disk_space_lacks_inodes(const char *path);
+
+/* Returns strerror's text for the negative errno @r of a write to @path, and names inodes if their
+ * lack is the cause. */
+const char *disk_space_strerror(const char *path, int r);
