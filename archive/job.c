@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/clock.h"
+#include "util/disk_space.h"
 #include "util/json_write.h"
 #include "util/quote.h"
 #include "util/rfc3339.h"
@@ -121,7 +122,7 @@ int archive_job_spool_failure(const struct archive_job *job, int r, struct err *
 	return err_set(
 	    e, r,
 	    "cannot keep temporary data in %.250s: %s; make room there, and repeat the command",
-	    job->spool_folder.s, strerror(-r));
+	    job->spool_folder.s, disk_space_strerror(job->spool_folder.s, r));
 }
 
 int archive_job_conclude(struct archive_job *job, const char *what, const char *advice,

@@ -54,7 +54,7 @@ void cluster_report(struct cluster *cluster, struct problems *problems)
 	if (cluster->tracker && tracker_holes_delay_gc(cluster->tracker))
 		problems_add(problems, PROBLEM_COLLECTION_WAITS);
 	losses_problems(cluster, problems);
-	failed_problems(cluster->opt.store, problems);
+	failed_problems(cluster->opt.store, cluster->tracker, problems);
 
 	dismissals_filter(cluster, problems);
 	cluster_name_peers(cluster, problems);

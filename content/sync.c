@@ -13,6 +13,7 @@
 #include "content/unstored.h"
 #include "types/name.h"
 #include "util/clock.h"
+#include "util/disk_space.h"
 
 /* ---- the cluster ---- */
 
@@ -259,6 +260,10 @@ int sync_await_room(struct content_task *task, int result)
 	}
 	if (expects_room)
 		return task->error.code;
+	if (!obstacle && disk_space_lacks_inodes(content->segments.data_folder))
+		return err_set(&task->error, result,
+			       "%.400s; its disk " DISK_LACKS_INODES ": move other files away",
+			       full.msg);
 	if (!obstacle)
 		return err_set(&task->error, result, "%s: free some space there", full.msg);
 	return err_set(&task->error, result, "%.200s, and no version can be stored: %.260s",

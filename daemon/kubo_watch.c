@@ -19,6 +19,7 @@
 #include "ipfs/kubo_disk.h"
 #include "types/status_fault.h"
 #include "util/clock.h"
+#include "util/disk_space.h"
 #include "util/program.h"
 #include "util/utf8.h"
 
@@ -375,7 +376,9 @@ static void report_fault(const struct kubo_watch *watch, const struct tracker_ku
 		report_damage(watch, problems);
 	else if (status_fault(fault->error, strlen(fault->error)) == FAULT_DISK_FULL &&
 		 (!kubo->up || !kubo_fault_has_pinned_since()))
-		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
+		problems_add(problems, PROBLEM_KUBO_DISK_FULL,
+			     fact_flag("lacks_inodes",
+				       disk_space_lacks_inodes(watch->view.kubo.repository.s)));
 }
 
 void kubo_watch_problems(struct kubo_watch *watch, struct problems *problems)

@@ -17,6 +17,7 @@
 #include "store/pinset_check.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/disk_space.h"
 #include "util/timer.h"
 
 #define LOG_AREA "store"
@@ -209,7 +210,7 @@ static void update(struct repo_dump *dump)
 	if (atomic_exchange(&dump->failure, r) == 0 && r < 0)
 		log_warn("cannot update the dump of the pinset in %s: %s. A recovery from that "
 			 "folder would lack the latest pins. %s; pinfs keeps trying",
-			 folder.s, strerror(-r),
+			 folder.s, disk_space_strerror(folder.s, r),
 			 store_lacks_space(r) ? "Free some space"
 					      : "Check the folder and its disk");
 }
@@ -283,11 +284,14 @@ void repo_dump_problems(const struct repo_dump *dump, struct problems *problems)
 {
 	const int failure = atomic_load(&dump->failure);
 	struct store_info info;
+	struct path folder;
 
 	/* An empty pinset is never written, so no later attempt would end the report. */
 	if (failure == 0 || (store_info_read(dump->store, &info) == 0 && info.pins == 0))
 		return;
 	problems_add(problems, PROBLEM_REPOSITORY_DUMP_FAILED,
-		     fact_text("reason", strerror(-failure)),
+		     fact_text("reason", failure == -ENOSPC && repo_dump_folder(dump->kubo, &folder)
+					     ? disk_space_strerror(folder.s, failure)
+					     : strerror(-failure)),
 		     fact_flag("lacks_space", store_lacks_space(failure)));
 }

@@ -15,6 +15,7 @@
 #include "store/verify.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/disk_space.h"
 #include "util/path.h"
 #include "util/program.h"
 #include "util/rfc3339.h"
@@ -344,7 +345,7 @@ void spare_problems(const struct spare *spare, struct problems *problems)
 			     fact_text("folder", spare->folder),
 			     fact_text("reason", failure == -EBADMSG || failure == -EUCLEAN
 						     ? "the store is damaged"
-						     : strerror(-failure)),
+						     : disk_space_strerror(spare->folder, failure)),
 			     fact_flag("lacks_space", store_lacks_space(failure)));
 	if (path_find(spare->data_folder, "data.mdb.damaged") == 1)
 		problems_add(problems, PROBLEM_STORE_DAMAGED,

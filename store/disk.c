@@ -11,6 +11,7 @@
 #include "store/internal.h"
 #include "types/problem.h"
 #include "util/clock.h"
+#include "util/disk_space.h"
 #include "util/path.h"
 
 #define LOG_AREA "store"
@@ -250,7 +251,7 @@ int store_explain_refusal(const struct store *store, struct err *e)
 		break;
 	}
 	return err_set(e, r, "cannot write to %s (%s): pins cannot be changed; %s", store->folder,
-		       strerror(-r), way);
+		       disk_space_strerror(store->folder, r), way);
 }
 
 #define DISK_LOW (256ull << 20) /* Fewer free bytes on the disk are a problem. */
@@ -262,15 +263,20 @@ void store_problems(struct store *store, struct problems *problems)
 	struct err why = { 0 };
 	const int refusal = store_explain_refusal(store, &why);
 	uint64_t free_bytes, used;
+	struct disk_space disk;
+	bool lacks_inodes;
 
 	pinset_check_problems(store, problems);
 	if (refusal < 0)
 		problems_add(problems, PROBLEM_STORE_UNWRITABLE, fact_text("reason", why.msg));
 	if (store_space(store, &free_bytes, &used) < 0)
 		return;
-	if (free_bytes < DISK_LOW)
+	lacks_inodes = disk_space_lacks_inodes(store->folder) &&
+		       disk_space_measure(store->folder, &disk) && disk.free < DISK_LOW;
+	if (free_bytes < DISK_LOW || lacks_inodes)
 		problems_add(problems, PROBLEM_DISK_NEARLY_FULL,
-			     fact_number("free_mib", free_bytes >> 20));
+			     fact_number("free_mib", free_bytes >> 20),
+			     fact_flag("lacks_inodes", lacks_inodes));
 	/* The file must fit into the address space as a whole. */
 	if (used >= limit / MAP_NEARLY * (MAP_NEARLY - 1) && refusal != -EFBIG)
 		problems_add(problems, PROBLEM_STORE_NEARLY_FULL,

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/disk_space.h"
+
 #define DRAFT_PREFIX "pinfs-"
 #define DRAFT_DIGITS 16
 #define DRAFT_SUFFIX ".tmp"
@@ -39,7 +41,8 @@ static const char *advice_for(int r)
 
 int archive_io_fail(struct err *e, int r, const char *action, const char *path)
 {
-	return err_set(e, r, "cannot %s %.250s: %s; %s", action, path, strerror(-r), advice_for(r));
+	return err_set(e, r, "cannot %s %.250s: %s; %s", action, path, disk_space_strerror(path, r),
+		       advice_for(r));
 }
 
 bool archive_io_is_damage(int r)

@@ -16,6 +16,7 @@
 #include "types/cid_set.h"
 #include "types/hash.h"
 #include "types/version_info.h"
+#include "util/disk_space.h"
 
 #define BATCH_LINE_BYTES (512u << 10) /* limits the size of one change of the pinset */
 /* After this much content, its pins are handed over, so that the holders fetch it meanwhile. */
@@ -435,6 +436,10 @@ void delivery_advise(const struct delivery *delivery, char *out, size_t cap)
 		snprintf(out, cap,
 			 "all holders are down or gone: start one, or write 1 to peers/repin, "
 			 "which chooses others, and repeat the command");
+	else if (delivery->has_lacked_room && delivery->supply.parcel.has_lacked_inodes)
+		snprintf(out, cap,
+			 "the disk of this peer's Kubo " DISK_LACKS_INODES
+			 ": move other files away, or use a larger peer, and repeat the command");
 	else if (delivery->has_lacked_room)
 		snprintf(out, cap,
 			 "this peer's Kubo is too full: free space on its disk, raise "

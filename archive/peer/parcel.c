@@ -132,8 +132,10 @@ static int try_to_send(struct parcel *parcel, bool has_failed, struct err *e)
 	struct tracker *tracker = cluster_tracker(parcel->peer->cluster);
 	int r = 0;
 
-	while (r == 0 && tracker_is_collecting(tracker))
+	while (r == 0 && tracker_is_collecting(tracker)) {
+		tracker_note_gc_waiter(tracker);
 		r = archive_pause(parcel->peer, CHECK_MS, e);
+	}
 	if (r < 0)
 		return r;
 	tracker_delay_gc(tracker, true);
@@ -194,8 +196,10 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 	if (parcel->actions.len == 0)
 		parcel->has_measured =
 		    repo_space_measure(cluster_tracker(parcel->peer->cluster), &parcel->room);
-	if (bytes > 0 && !has_room(parcel, parcel->new_bytes + bytes))
+	if (bytes > 0 && !has_room(parcel, parcel->new_bytes + bytes)) {
+		parcel->has_lacked_inodes |= room_is_limited_by_inodes(&parcel->room);
 		return PARCEL_NO_ROOM;
+	}
 	/* Kubo stores a block under its hash alone, and would refuse a codec that it cannot decode.
 	 */
 	cid_copy(&raw.cid, cid);

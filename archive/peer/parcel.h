@@ -35,8 +35,9 @@ struct parcel {
 	struct buf actions;               /* an enum block_action for each of them, as a byte */
 	uint64_t new_bytes;               /* their part of @pinned_bytes */
 	bool has_measured;
-	struct room room;  /* Kubo's space before the first of them, if @has_measured */
-	struct spool pins; /* struct hold */
+	struct room room;       /* Kubo's space before the first of them, if @has_measured */
+	bool has_lacked_inodes; /* The inodes of the disk have caused a PARCEL_NO_ROOM. */
+	struct spool pins;      /* struct hold */
 	struct cid last_released;
 	bool has_collected; /* Nothing was sent since parcel_make_room. */
 };

@@ -4,12 +4,14 @@
 #include <string.h>
 
 #include "cluster/pins/damaged.h"
+#include "cluster/tracker/repo_space.h"
 #include "store/status.h"
 
 #define ERRORS_SEARCHED 5000 /* the number of failed pins whose error is read */
 
 /* Returns the number of failed pins that losses.h reports instead. */
-static uint64_t report_causes(const struct store_txn *txn, struct problems *problems)
+static uint64_t report_causes(const struct store_txn *txn, struct tracker *tracker,
+			      struct problems *problems)
 {
 	struct status_place place = { 0 };
 	char reason[STATUS_ERROR_MAX] = "";
@@ -36,13 +38,14 @@ static uint64_t report_causes(const struct store_txn *txn, struct problems *prob
 		problems_add(problems, PROBLEM_PINS_DO_NOT_FIT, fact_number("pins", n_without_room),
 			     fact_text("reason", reason));
 	if (is_disk_full && !problems_find(problems, PROBLEM_KUBO_DISK_FULL))
-		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
+		problems_add(problems, PROBLEM_KUBO_DISK_FULL,
+			     fact_flag("lacks_inodes", repo_space_lacks_inodes(tracker)));
 	if (is_damaged && !problems_find(problems, PROBLEM_BLOCKS_DAMAGED))
 		problems_add(problems, PROBLEM_COPIES_DAMAGED);
 	return n_losses;
 }
 
-void failed_problems(struct store *store, struct problems *problems)
+void failed_problems(struct store *store, struct tracker *tracker, struct problems *problems)
 {
 	const uint32_t errors = status_set("error", strlen("error"));
 	struct store_txn *txn;
@@ -56,7 +59,7 @@ void failed_problems(struct store *store, struct problems *problems)
 		if (errors & status_bit(status))
 			n += store_info(txn)->by_status[status];
 	if (n > 0)
-		n -= report_causes(txn, problems);
+		n -= report_causes(txn, tracker, problems);
 	if (n > 0)
 		problems_add(problems, PROBLEM_PINS_FAILED, fact_number("pins", n));
 	store_read_end(txn);

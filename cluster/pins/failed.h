@@ -4,9 +4,11 @@
  */
 #pragma once
 
+#include "cluster/tracker/tracker.h"
 #include "store/store.h"
 #include "types/problem.h"
 
 /* Adds these problems. Call it after tracker_problems: it leaves out the damaged copies if
- * @problems has their blocks, which the tracker knows only once it has retried a pin. */
-void failed_problems(struct store *store, struct problems *problems);
+ * @problems has their blocks, which the tracker knows only once it has retried a pin. @tracker may
+ * be NULL. */
+void failed_problems(struct store *store, struct tracker *tracker, struct problems *problems);

@@ -62,6 +62,7 @@ static bool awaits_unpins(struct cluster *cluster, struct gc_request *request)
 	store_read_end(txn);
 	if (r < 0 || row.sequence >= request->end)
 		return false;
+	tracker_note_gc_waiter(cluster->tracker);
 	if (row.sequence > request->first)
 		request->progress_ms = clock_mono_ms();
 	request->first = row.sequence;

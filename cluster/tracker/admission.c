@@ -6,6 +6,7 @@
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
+#include "util/disk_space.h"
 
 #define LOG_AREA "tracker"
 #include "util/log.h"
@@ -103,17 +104,20 @@ bool admission_must_wait(const struct op *op)
 
 /* ---- admitting and stopping pins ---- */
 
-static bool is_limited_by_disk(const struct room *room)
-{
-	return room_for_pins(room) == (int64_t)room->disk_free - (int64_t)room_reserve(room);
-}
-
-/* Records that a pin fails for lack of space, and writes its error text to @ret. */
-static void refuse(struct tracker *tracker, const struct room *room, char ret[STATUS_ERROR_MAX])
+/* Records that a pin fails for lack of space, and writes its error text to @ret. @miss is the
+ * record of the pin, or NULL. */
+static void refuse(struct tracker *tracker, const struct room *room, const struct miss *miss,
+		   char ret[STATUS_ERROR_MAX])
 {
 	struct repo_space *space = &tracker->space;
 
-	if (is_limited_by_disk(room))
+	/* While there is room, the reason is what has stopped the last attempt. */
+	if (miss && room_for_pins(room) > 0 ? miss->lacked_inodes : room_is_limited_by_inodes(room))
+		snprintf(ret, STATUS_ERROR_MAX,
+			 STATUS_NO_ROOM
+			 ": the content does not fit on Kubo's disk, which " DISK_LACKS_INODES
+			 "; move other files away, or remove pins, which deletes their content");
+	else if (room_is_limited_by_disk(room))
 		snprintf(ret, STATUS_ERROR_MAX,
 			 STATUS_NO_ROOM
 			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
@@ -159,7 +163,7 @@ enum admission admission_decide(struct op *op)
 	if (room.guarded && (space->gc.is_running || repo_space_is_unknown(tracker)))
 		return ADMIT_LATER;
 	if (verdict == ROOM_NONE) {
-		refuse(tracker, &room, op->error);
+		refuse(tracker, &room, miss, op->error);
 		op->room.limit = FETCH_REFUSED;
 		return ADMIT_LOCAL;
 	}
@@ -189,10 +193,11 @@ static void stop_pins(struct tracker *tracker, const struct room *room)
 		if (miss) {
 			miss->serial = op->serial;
 			miss->stopped = op->room;
+			miss->lacked_inodes = room_is_limited_by_inodes(room);
 			miss->takers = takers + (op->room.user_requests !=
 						 atomic_load(&tracker->space.user_requests));
 		}
-		refuse(tracker, room, op->error);
+		refuse(tracker, room, miss, op->error);
 		log_warn("stopped pinning %s: %s", cid_text(&op->cid).s, op->error);
 		op->room.limit = FETCH_STOPPED;
 		kubo_cancel(op->call);
@@ -268,6 +273,7 @@ void admission_enforce(struct tracker *tracker)
 		stop_pins(tracker, &room);
 	space->user_lacks_room = atomic_exchange(&space->is_wanted, false);
 	space->was_wanted |= space->user_lacks_room;
+	repo_gc_review(tracker, &room, space->was_wanted);
 	repo_gc_start_if_due(tracker, &room, space->was_wanted);
 	if (!space->awaits_size && room_collect_ms(&room, true) == INT64_MAX)
 		space->was_wanted = false;

@@ -35,7 +35,7 @@ void gc_repeat_tick(struct tracker *tracker)
 {
 	const unsigned n_repeats = tracker->space.gc.n_repeats;
 
-	if (!is_due(tracker) || repo_gc_start(tracker) < 0)
+	if (!is_due(tracker) || repo_gc_repeat(tracker) < 0)
 		return;
 	log_info("repeating the garbage collection that a missing block has stopped");
 	tracker->space.gc.n_repeats = n_repeats + 1;

@@ -1,8 +1,10 @@
 #include "cluster/tracker/repo_gc.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/tracker/gc_record.h"
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "util/clock.h"
@@ -13,6 +15,7 @@
 
 #define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
 #define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
+#define GIVE_WAY_MS 3000 /* An early collection that is shorter may finish although pins wait. */
 /* Kubo's words for a pinned block that a collection cannot read. Source: Kubo, gc/gc.go. */
 #define KUBO_GC_HOLE "could not retrieve links for"
 
@@ -20,6 +23,24 @@ void repo_gc_init(struct tracker *tracker)
 {
 	list_init(&tracker->space.gc.watches);
 	list_init(&tracker->space.gc.waiting);
+	tracker->space.gc.has_record = gc_record_load(store_folder(tracker->opt.store),
+						      &tracker->space.state, clock_mono_ms());
+	tracker->space.gc.recorded = tracker->space.state;
+}
+
+void repo_gc_stop(struct tracker *tracker)
+{
+	const struct repo_space *space = &tracker->space;
+	struct room room;
+
+	pthread_mutex_lock(&tracker->lock);
+	room = space->state;
+	pthread_mutex_unlock(&tracker->lock);
+	if (space->gc.is_running)
+		room_note_end(&room, space->gc.began_ms, clock_mono_ms(), true);
+	if (room.guarded && (space->gc.has_record || space->gc.is_running))
+		gc_record_save(store_folder(tracker->opt.store), &room, clock_mono_ms());
+	tracker_gc_cancel(tracker);
 }
 
 void repo_gc_deinit(struct tracker *tracker)
@@ -29,6 +50,8 @@ void repo_gc_deinit(struct tracker *tracker)
 	block_marks_deinit(&tracker->space.gc.searched_holes);
 	block_marks_deinit(&tracker->space.gc.checked_leftovers);
 }
+
+/* ---- reports ---- */
 
 void repo_gc_publish(struct tracker *tracker)
 {
@@ -52,10 +75,18 @@ bool tracker_is_collecting(struct tracker *tracker)
 	return is_collecting;
 }
 
+static uint64_t count_queued_pins(const struct tracker *tracker)
+{
+	struct store_info info;
+
+	return store_info_read(tracker->opt.store, &info) == 0 ? info.by_status[STATUS_PIN_QUEUED]
+							       : 0;
+}
+
 void repo_gc_problems(struct tracker *tracker, struct problems *problems)
 {
 	const struct repo_gc *gc = &tracker->space.gc;
-	struct store_info info;
+	uint64_t n_pins;
 	int64_t since_ms;
 
 	pthread_mutex_lock(&tracker->lock);
@@ -63,17 +94,43 @@ void repo_gc_problems(struct tracker *tracker, struct problems *problems)
 	if (gc->failure.code != 0) {
 		problems_add(problems, PROBLEM_COLLECTION_FAILED,
 			     fact_error("error", gc->failure.msg),
+			     fact_flag("timed_out", gc->cause == GC_CAUSE_TIMEOUT),
+			     fact_flag("kubo_ended", gc->cause == GC_CAUSE_KUBO_ENDED),
+			     fact_flag("other_cause", gc->cause == GC_CAUSE_OTHER),
 			     fact_flag("unpin_disable", tracker_unpin_refusal(tracker) &&
 							    atomic_load(&gc->has_met_hole)));
 		problems_set_period(problems, gc->tried_ms, gc->tried_ms);
 	}
 	pthread_mutex_unlock(&tracker->lock);
-	if (since_ms != 0 && clock_mono_ms() >= since_ms + GC_NOTICED_MS &&
-	    store_info_read(tracker->opt.store, &info) == 0 &&
-	    info.by_status[STATUS_PIN_QUEUED] > 0)
+	if (since_ms == 0 || clock_mono_ms() < since_ms + GC_NOTICED_MS)
+		return;
+	n_pins = count_queued_pins(tracker);
+	if (n_pins > 0)
 		problems_add(problems, PROBLEM_COLLECTION_SLOW,
 			     fact_number("seconds", (clock_mono_ms() - since_ms) / 1000),
-			     fact_number("pins", info.by_status[STATUS_PIN_QUEUED]));
+			     fact_number("pins", n_pins));
+}
+
+/* ---- one collection ---- */
+
+static void cancel_steps(struct tracker *tracker)
+{
+	rescue_cancel(&tracker->space.gc.rescue);
+	frames_cancel(tracker);
+	if (tracker->space.gc.call)
+		kubo_cancel(tracker->space.gc.call);
+}
+
+static void cancel(struct tracker *tracker, enum gc_cancellation reason)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	assert(gc->is_running && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC);
+	assert(reason != GC_GIVES_WAY || gc->is_early);
+	if (gc->cancellation != GC_NOT_CANCELLED)
+		return;
+	gc->cancellation = reason;
+	cancel_steps(tracker);
 }
 
 static void note_gc_start(struct tracker *tracker)
@@ -83,20 +140,27 @@ static void note_gc_start(struct tracker *tracker)
 	tracker->space.gc.began_ms = clock_mono_ms();
 	pthread_mutex_lock(&tracker->lock);
 	tracker->space.is_collecting = true;
-	tracker->space.state.has_unpinned = false;
+	room_note_start(&tracker->space.state);
 	pthread_mutex_unlock(&tracker->lock);
 }
 
-static void note_gc_end(struct tracker *tracker)
+static void note_gc_end(struct tracker *tracker, bool gave_way)
 {
 	struct repo_space *space = &tracker->space;
 
 	pthread_mutex_lock(&tracker->lock);
-	space->state.collected_ms = clock_mono_ms();
-	space->state.took_ms = space->state.collected_ms - space->gc.began_ms;
+	room_note_end(&space->state, space->gc.began_ms, clock_mono_ms(),
+		      gave_way || space->gc.cancellation == GC_IS_INTERRUPTED);
 	pthread_mutex_unlock(&tracker->lock);
 	repo_gc_publish(tracker);
-	space->was_wanted = false;
+	if (gave_way)
+		log_info("the garbage collection has given way to other work, and stays due");
+	else
+		space->was_wanted = false;
+	/* A user who has removed the cause of a failure expects the next start to try again. */
+	space->gc.has_record = space->state.guarded && space->gc.failure.code == 0;
+	if (space->gc.failure.code != 0)
+		gc_record_remove(store_folder(tracker->opt.store));
 	if (space->state.guarded)
 		repo_space_await_size(tracker);
 }
@@ -133,6 +197,8 @@ static void note_gc_error(struct tracker *tracker, const char *error)
 	gc->suspects_leftovers = tracker->space.state.guarded;
 	if (gc->suspects_leftovers && remember_hole(&gc->searched_holes, error))
 		block_marks_deinit(&gc->checked_leftovers);
+	if (gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC)
+		cancel(tracker, GC_IS_DOOMED);
 }
 
 static void on_gc_entry(void *arg, const char *key, const char *error)
@@ -176,28 +242,43 @@ static bool is_gc_failure(const struct repo_gc *gc, int status)
 	       !kubo_monitor_is_connection_error(status);
 }
 
+/* Keeps the error @e that has ended the collection. The caller has locked tracker.lock. */
+static void keep_error(struct repo_gc *gc, int status, const struct err *e)
+{
+	gc->error = gc->cancellation == GC_IS_DOOMED ? gc->failure : *e;
+	if (!is_gc_failure(gc, status))
+		return;
+	if (gc->failure.code == 0)
+		gc->failure = *e;
+	if (gc->call && status == -ETIMEDOUT)
+		gc->cause = GC_CAUSE_TIMEOUT;
+	else if (gc->call && status == -ECONNRESET)
+		gc->cause = GC_CAUSE_KUBO_ENDED;
+}
+
 static void on_gc_done(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct repo_space *space = &tracker->space;
-	const bool has_failed = is_gc_failure(&space->gc, status);
+	const bool gave_way = status == -ECANCELED && space->gc.cancellation == GC_GIVES_WAY;
 	struct err failed = { 0 };
 	struct list ended;
 	int r = 0;
 
-	space->gc.n_ended += space->gc.call != NULL;
+	space->gc.n_ended += space->gc.call && !gave_way;
 	list_init(&ended);
 	list_move_all(&space->gc.watches, &ended);
 	pthread_mutex_lock(&tracker->lock);
+	if (gave_way)
+		err_set(&space->gc.error, status, "the collection has given way to other work");
+	else if (status < 0 && e)
+		keep_error(&space->gc, status, e);
 	space->gc.call = NULL;
 	space->gc.is_running = false;
-	if (status < 0 && e)
-		space->gc.error = *e;
-	if (has_failed && e && space->gc.failure.code == 0)
-		space->gc.failure = *e;
 	pthread_mutex_unlock(&tracker->lock);
-	note_gc_end(tracker);
-	if (!list_empty(&space->gc.waiting)) {
+	note_gc_end(tracker, gave_way);
+	if (space->gc.is_next_requested) {
+		space->gc.is_next_requested = false;
 		list_move_all(&space->gc.waiting, &space->gc.watches);
 		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, &failed);
 	}
@@ -223,7 +304,9 @@ static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
 
 int tracker_check_gc(const struct tracker *tracker, struct err *e)
 {
-	if (tracker->space.gc.is_running)
+	const struct repo_gc *gc = &tracker->space.gc;
+
+	if (gc->is_running && (!gc->is_early || gc->is_next_requested))
 		return err_set(e, -EBUSY, "Kubo is already collecting garbage");
 	return check_gc_is_safe(tracker, e);
 }
@@ -239,6 +322,8 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 		status = check_gc_is_safe(tracker, &why);
 	else if (status != -ECANCELED && !kubo_monitor_is_connection_error(status))
 		lost_pins_note_failure(tracker);
+	if (status == 0 && gc->cancellation != GC_NOT_CANCELLED)
+		status = err_sys(&why, -ECANCELED, "starting garbage collection");
 	if (status == 0 && gc->kubo_changes != tracker->monitor.n_changes) {
 		start_rescue(tracker); /* Kubo may have restarted, and lost further pins. */
 		return;
@@ -306,14 +391,16 @@ static enum frames_urgency urgency_of(struct tracker *tracker, enum rescue_occas
 static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
-	int r = tracker_check_gc(tracker, e);
+	int r = check_gc_is_safe(tracker, e);
 
+	assert(!space->gc.is_running);
 	if (r < 0)
 		return r;
 	pthread_mutex_lock(&tracker->lock);
 	space->gc.keys.max = GC_KEYS_MAX;
 	buf_reset(&space->gc.keys);
 	space->gc.error = space->gc.failure = (struct err){ 0 };
+	space->gc.cause = GC_CAUSE_OTHER;
 	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
 	space->gc.is_running = true;
 	pthread_mutex_unlock(&tracker->lock);
@@ -322,42 +409,81 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 		block_marks_deinit(&space->gc.searched_holes);
 	space->gc.n_repeats = 0;
 	space->gc.occasion = occasion;
+	space->gc.is_early = false;
+	space->gc.cancellation = GC_NOT_CANCELLED;
+	atomic_store(&space->gc.has_waiter, false);
 	space->gc.urgency = urgency_of(tracker, occasion);
 	note_gc_start(tracker);
 	start_rescue(tracker);
 	return 0;
 }
 
-int repo_gc_start(struct tracker *tracker)
+/* ---- requests ---- */
+
+/* Makes a requested collection follow the running one. @watch may be NULL. */
+static void request_next(struct tracker *tracker, struct tracker_gc_watch *watch)
 {
-	return start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
+	struct repo_gc *gc = &tracker->space.gc;
+
+	gc->is_next_requested = true;
+	if (watch)
+		list_add_tail(&gc->waiting, &watch->item);
+	if (gc->is_early)
+		cancel(tracker, GC_GIVES_WAY);
 }
 
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
 {
+	struct repo_gc *gc = &tracker->space.gc;
 	int r;
 
-	if (tracker->space.gc.is_running && watch) {
-		list_add_tail(&tracker->space.gc.waiting, &watch->item);
-		return 0;
+	if (!gc->is_running) {
+		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, e);
+		if (r == 0 && watch)
+			list_add_tail(&gc->watches, &watch->item);
+		return r;
 	}
-	r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, e);
-	if (r == 0 && watch)
-		list_add_tail(&tracker->space.gc.watches, &watch->item);
-	return r;
+	r = watch ? 0 : tracker_check_gc(tracker, e);
+	if (r < 0)
+		return r;
+	/* A watch needs all keys, and the steps before the call differ for a request. */
+	if (watch || !gc->call || gc->cancellation != GC_NOT_CANCELLED) {
+		request_next(tracker, watch);
+	} else {
+		gc->is_early = false;
+		gc->occasion = RESCUE_BEFORE_REQUESTED_GC;
+	}
+	return 0;
 }
 
 void tracker_gc_cancel(struct tracker *tracker)
 {
-	struct repo_space *space = &tracker->space;
+	struct repo_gc *gc = &tracker->space.gc;
 
-	if (!space->gc.is_running)
+	if (!gc->is_running)
 		return;
-	list_move_all(&space->gc.waiting, &space->gc.watches);
-	rescue_cancel(&space->gc.rescue);
-	frames_cancel(tracker);
-	if (space->gc.call)
-		kubo_cancel(space->gc.call);
+	gc->is_next_requested = false;
+	gc->cancellation = GC_IS_INTERRUPTED;
+	list_move_all(&gc->waiting, &gc->watches);
+	cancel_steps(tracker);
+}
+
+/* ---- the schedule ---- */
+
+static int start_automatic(struct tracker *tracker, bool is_early)
+{
+	const int r = start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
+
+	if (r == 0)
+		tracker->space.gc.is_early = is_early;
+	return r;
+}
+
+int repo_gc_repeat(struct tracker *tracker)
+{
+	const struct repo_gc *gc = &tracker->space.gc;
+
+	return gc->is_running ? -EBUSY : start_automatic(tracker, gc->is_early);
 }
 
 /* Returns whether a collection would delete blocks that are about to be pinned. It waits for an
@@ -379,7 +505,42 @@ void repo_gc_start_if_due(struct tracker *tracker, const struct room *room, bool
 	    would_lose_work(tracker, room) ||
 	    (tracker_holes_delay_gc(tracker) && !has_run_out(tracker)))
 		return;
-	log_info("Kubo has %lld MB left for pins: collecting garbage",
-		 room_megabytes(room_for_pins(room)));
-	repo_gc_start(tracker);
+	log_info("Kubo has %lld MB left for pins%s: collecting garbage",
+		 room_megabytes(room_for_pins(room)),
+		 room_is_limited_by_inodes(room) ? ", counting the inodes of its disk" : "");
+	start_automatic(tracker, !room_is_urgent(room, is_wanted));
+}
+
+/* An upload counts too: its pin follows, and the collection would delete its blocks. */
+static bool delays_work(const struct tracker *tracker)
+{
+	return atomic_load(&tracker->space.gc.has_waiter) ||
+	       atomic_load(&tracker->space.gc.n_delays) > 0 || count_queued_pins(tracker) > 0;
+}
+
+/* The record is written when a collection has ended, and at the first unpin after it. */
+static void update_record(struct tracker *tracker, const struct room *room)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!gc->has_record || tracker->space.is_collecting ||
+	    (room->collected_ms == gc->recorded.collected_ms &&
+	     room->has_unpinned == gc->recorded.has_unpinned))
+		return;
+	gc->recorded = *room;
+	gc_record_save(store_folder(tracker->opt.store), room, clock_mono_ms());
+}
+
+void repo_gc_review(struct tracker *tracker, const struct room *room, bool is_wanted)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	update_record(tracker, room);
+	gc->is_postponed = room_is_postponed(room, clock_mono_ms());
+	if (!gc->is_running || !gc->is_early)
+		return;
+	if (room_is_urgent(room, is_wanted))
+		gc->is_early = false;
+	else if (clock_mono_ms() >= gc->began_ms + GIVE_WAY_MS && delays_work(tracker))
+		cancel(tracker, GC_GIVES_WAY);
 }

@@ -2,16 +2,16 @@
 
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_disk.h"
+#include "util/disk_space.h"
 
 /* ---- measuring: any thread ---- */
 
 bool repo_space_measure(struct tracker *tracker, struct room *ret)
 {
-	struct statvfs disk;
+	struct disk_space disk;
 	struct path blocks;
 
 	pthread_mutex_lock(&tracker->lock);
@@ -19,11 +19,25 @@ bool repo_space_measure(struct tracker *tracker, struct room *ret)
 	strcpy(blocks.s, tracker->space.blocks.s);
 	pthread_mutex_unlock(&tracker->lock);
 	ret->collections_wait = tracker_collections_wait(tracker);
-	if (!blocks.s[0] || statvfs(blocks.s, &disk) < 0 || disk.f_blocks == 0)
+	if (!blocks.s[0] || !disk_space_measure(blocks.s, &disk))
 		return false;
-	ret->disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
-	ret->disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;
+	ret->disk_size = disk.size;
+	ret->disk_free = disk.free;
+	ret->inode_bytes = disk.inode_bytes;
+	ret->is_inode_bound = disk.is_inode_bound;
 	return true;
+}
+
+bool repo_space_lacks_inodes(struct tracker *tracker)
+{
+	struct path blocks;
+
+	if (!tracker)
+		return false;
+	pthread_mutex_lock(&tracker->lock);
+	blocks = tracker->space.blocks;
+	pthread_mutex_unlock(&tracker->lock);
+	return disk_space_lacks_inodes(blocks.s);
 }
 
 /* ---- the repository ---- */
@@ -117,6 +131,8 @@ static void forget_collected(struct tracker *tracker)
 bool repo_space_note_size(struct tracker *tracker)
 {
 	struct repo_space *space = &tracker->space;
+	struct room room;
+	const bool is_measured = repo_space_measure(tracker, &room);
 
 	if (space->awaits_size && space->size_is_old) {
 		repo_space_await_size(tracker);
@@ -127,9 +143,9 @@ bool repo_space_note_size(struct tracker *tracker)
 	forget_collected(tracker);
 	space->state.repo_size = tracker->monitor.known.repo.repo_size;
 	space->state.repo_max = tracker->monitor.known.repo.storage_max;
-	if (space->state.repo_size < space->state.collected_size ||
-	    (space->is_collecting && !tracker->space.gc.is_running))
-		space->state.collected_size = space->state.repo_size;
+	space->state.inode_bytes = is_measured ? room.inode_bytes : room.collected_inode_bytes;
+	if (tracker->monitor.known.repo_ns != 0)
+		room_note_size(&space->state, space->is_collecting && !space->gc.is_running);
 	space->is_collecting = tracker->space.gc.is_running;
 	pthread_mutex_unlock(&tracker->lock);
 	note_usable(tracker);

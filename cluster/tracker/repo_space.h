@@ -36,6 +36,7 @@ struct miss {
 	 * them asked for space. The growth divided by @takers estimates the space that this pin
 	 * took. @takers is reset to 0 once @known includes that estimate. */
 	unsigned takers;
+	bool lacked_inodes; /* The inodes of the disk have stopped that attempt. */
 };
 
 struct repo_space {
@@ -82,6 +83,10 @@ struct repo_space {
 /* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. Any
  * thread may call it. */
 bool repo_space_measure(struct tracker *tracker, struct room *ret);
+
+/* Returns whether Kubo's disk is known to be nearly out of inodes. @tracker may be NULL. Any thread
+ * may call it. */
+bool repo_space_lacks_inodes(struct tracker *tracker);
 
 /* Looks for Kubo's repository on this machine. Call it when Kubo has become available, and when it
  * has reported its path. */

@@ -7,7 +7,9 @@
  *   - Pins must leave a part of the disk free, the *reserve*.
  *   - Reads and writes by users of this peer must leave a smaller part of the disk free, the
  *     *floor*. So users can still work on a peer that is full of pins.
- * pinfs collects garbage shortly before a limit is reached.
+ * pinfs collects garbage shortly before a limit is reached, within a *margin*. A collection reads
+ * all content, and Kubo pins nothing meanwhile. So one that is not *urgent* is *early*: it gives
+ * way to pins, and rests longer.
  *
  * In a repository that is not guarded, pinfs collects no garbage, and limits only the pins that
  * seem too large for the disk. A pin seems too large if its size exceeds the free space plus the
@@ -23,18 +25,34 @@
 struct room {
 	bool guarded;          /* pinfs created the repository, so all limits apply. */
 	bool collections_wait; /* see tracker_collections_wait */
-	uint64_t disk_size, disk_free;
+	/* These four fields count inodes too; see struct disk_space. */
+	uint64_t disk_size, disk_free, inode_bytes;
+	bool is_inode_bound;
 	uint64_t repo_size, repo_max; /* @repo_max is Datastore.StorageMax; 0 means no limit. */
 
-	/* The remaining fields are 0 until the first garbage collection or unpin. */
-	uint64_t collected_size; /* The lowest @repo_size since the last collection ended. */
-	int64_t collected_ms;    /* The monotonic time at which the last collection ended. */
-	int64_t took_ms;         /* The duration of the last collection. */
-	bool has_unpinned;       /* Kubo has unpinned content since the last collection began. */
+	/* The remaining fields are the *schedule*. They are 0 until the first collection or unpin.
+	 */
+	uint64_t collected_size;        /* The lowest @repo_size since the last collection ended. */
+	uint64_t collected_inode_bytes; /* The lowest @inode_bytes since then. */
+	int64_t collected_ms;           /* The monotonic time at which the last collection ended. */
+	int64_t took_ms;                /* The duration of the last collection. */
+	bool has_unpinned; /* Kubo has unpinned content since the last collection began. */
+	/* pinfs has started since then, so it may have missed an unpin. That suspicion is worth a
+	 * collection only if a pin or a user lacks room. */
+	bool has_restarted;
+	/* The last collection was cancelled, and stays due. The two sizes above are then those of
+	 * the collection before it. */
+	bool gave_way;
 };
 
 /* Returns how many bytes pins may still add; negative if they have exceeded their limit. */
 int64_t room_for_pins(const struct room *room);
+
+/* Returns whether the disk determines that result, and not Datastore.StorageMax. */
+bool room_is_limited_by_disk(const struct room *room);
+
+/* Returns whether the inodes of the disk determine it. */
+bool room_is_limited_by_inodes(const struct room *room);
 
 /* Returns how many bytes users may still add by reading or writing; negative if they have exceeded
  * their limit, and INT64_MAX if pinfs did not create the repository. */
@@ -65,6 +83,24 @@ uint64_t room_to_leave(const struct room *room);
  * one useless collection after another.
  */
 int64_t room_collect_ms(const struct room *room, bool is_wanted);
+
+/* Returns whether a collection has to finish although pins wait for it. That is so if it
+ * @is_wanted, or if the room for pins is under half the margin, and no more than the growth since
+ * the last collection. */
+bool room_is_urgent(const struct room *room, bool is_wanted);
+
+/* Returns whether a collection would be due at the monotonic time @now_ms, if it were not early. */
+bool room_is_postponed(const struct room *room, int64_t now_ms);
+
+/* Updates the schedule at the start of a collection. */
+void room_note_start(struct room *room);
+
+/* Updates the schedule at the end of a collection, with its monotonic times. */
+void room_note_end(struct room *room, int64_t began_ms, int64_t now_ms, bool gave_way);
+
+/* Updates the schedule after @repo_size and @inode_bytes were set. @follows_collection says that
+ * they are the first ones since room_note_end. */
+void room_note_size(struct room *room, bool follows_collection);
 
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
 struct room_miss {

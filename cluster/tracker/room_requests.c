@@ -5,6 +5,7 @@
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "util/clock.h"
+#include "util/disk_space.h"
 #include "util/json_write.h"
 
 #define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
@@ -21,7 +22,9 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 	*ret = (struct tracker_room){
 		.is_guarded = space->state.guarded && !tracker_collections_wait(tracker),
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
-		.has_garbage = space->state.has_unpinned || space->awaits_size,
+		.has_garbage =
+		    space->state.has_unpinned || space->state.has_restarted || space->awaits_size,
+		.is_postponed = space->gc.is_postponed,
 		.is_retrying = space->is_retry_due || tracker->rounds.current,
 		.is_collecting = repo_space_is_collecting(tracker),
 		.n_collections = space->gc.n_ended,
@@ -80,6 +83,11 @@ static bool want_room(struct tracker *tracker, const struct room *room, int64_t 
 	return may_get_room;
 }
 
+static const char *shortage_of(const struct room *room)
+{
+	return room->is_inode_bound ? DISK_LACKS_INODES : "is nearly full";
+}
+
 int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 {
 	struct room room;
@@ -102,8 +110,12 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	pthread_mutex_unlock(&tracker->lock);
 	if (room.guarded && kubo_damage_counts().wrong == 0 &&
 	    want_room(tracker, &room, INT64_MAX, false))
-		return err_set(e, -EAGAIN,
-			       "Kubo's disk is nearly full, and its garbage is being collected");
+		return err_set(e, -EAGAIN, "Kubo's disk %s, and its garbage is being collected",
+			       shortage_of(&room));
+	if (room.is_inode_bound)
+		return err_set(e, -ENOSPC,
+			       "Kubo's disk " DISK_LACKS_INODES ", so it cannot fetch more; "
+			       "move other files away, or use a machine that holds this content");
 	return err_set(
 	    e, -ENOSPC,
 	    "Kubo's disk has only %lld MB left, so it cannot fetch more; free space there, or "
@@ -140,9 +152,14 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 	atomic_store(&space->lacked_ms, clock_mono_ms());
 	if (want_room(tracker, &room, clock_mono_ms() + PATIENCE_MS,
 		      atomic_load(&space->expects_room)))
+		return err_set(e, -EAGAIN,
+			       "Kubo's disk %s: try again when its garbage is collected",
+			       shortage_of(&room));
+	if (room.is_inode_bound)
 		return err_set(
-		    e, -EAGAIN,
-		    "Kubo's disk is nearly full: try again when its garbage is collected");
+		    e, -ENOSPC,
+		    "Kubo's disk " DISK_LACKS_INODES
+		    ": move other files away, or remove pins, which deletes their content");
 	return err_set(e, -ENOSPC,
 		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
 		       "there, or remove pins, which deletes their content",
@@ -167,6 +184,11 @@ uint64_t tracker_room_floor(struct tracker *tracker)
 void tracker_delay_gc(struct tracker *tracker, bool delays)
 {
 	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
+}
+
+void tracker_note_gc_waiter(struct tracker *tracker)
+{
+	atomic_store(&tracker->space.gc.has_waiter, true);
 }
 
 /* Appends the keys, the end of their array, and the state. The caller has locked tracker.lock. */

@@ -250,7 +250,7 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	kubo_monitor_stop(tracker);
 	command_watch_stop(tracker);
 	disk_check_stop(tracker);
-	tracker_gc_cancel(tracker);
+	repo_gc_stop(tracker);
 	admission_stop(tracker);
 	rescue_continue(tracker);
 	frames_continue(tracker);

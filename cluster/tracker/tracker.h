@@ -34,8 +34,8 @@
  *   disk_check.c     heals single blocks, and finds out when a failed sync is over
  *   command_watch.c  notices pins that other programs remove from Kubo
  *   tracker.c        starts and closes these parts, and passes events to them
- * backlog.c, bloom.c, room.c and kubo_self.c are independent of these files. To follow a pin, read
- * queue.c, attempt.c and results.c.
+ * backlog.c, bloom.c, gc_record.c, room.c and kubo_self.c are independent of these files. To follow
+ * a pin, read queue.c, attempt.c and results.c.
  *
  * Terms, which the other folders of cluster/ use too:
  *   serial     the number that identifies a pin in this peer's store
@@ -537,6 +537,7 @@ struct tracker_room {
 	bool user_waits; /* A read or a write is waiting for space. */
 	/* Kubo has unpinned something, and the space is not known to be free yet. */
 	bool has_garbage;
+	bool is_postponed;      /* Garbage stays only because its collection is not urgent yet. */
 	bool is_retrying;       /* Pins that have failed are about to be tried again. */
 	bool is_collecting;     /* see tracker_is_collecting */
 	uint64_t n_collections; /* how many collections of this tracker have ended */
@@ -567,7 +568,8 @@ struct tracker_gc_watch {
  * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. It interrupts the
  * running fetches, and first restores the pins that Kubo has lost. Returns 0, -EIO with the reason
  * in @e while Kubo has a damaged block that could make it delete intact ones, or another -errno. If
- * a collection is running already, the effect depends on @watch:
+ * an early collection (room.h) is running, it becomes the requested one, or gives way to it. If any
+ * other one is running, the effect depends on @watch:
  *   - Without @watch, the function returns -EBUSY.
  *   - With @watch, it schedules a second collection, which removes what has become garbage
  *     meanwhile. @watch observes only that second collection.
@@ -595,6 +597,10 @@ int tracker_gc_result(struct tracker *tracker, struct buf *out);
 /* Postpones the automatic collections, because Kubo is getting blocks that are not pinned yet. Each
  * call with @delays needs one without. Any thread may call it. */
 void tracker_delay_gc(struct tracker *tracker, bool delays);
+
+/* Says that the caller needs Kubo to change a pin, so that a running early collection gives way, as
+ * it does for a queued pin. Any thread may call it. */
+void tracker_note_gc_waiter(struct tracker *tracker);
 
 /* Returns whether Kubo is collecting garbage, whoever has asked for that. Any thread may call it.
  */

@@ -627,6 +627,8 @@ this order, and the oldest first within each group:
 One version ends for each new version, and a tenth of them each hour. Its
 records end at once. Its pin ends 10 minutes later, or at once on a peer that
 does not know the time of the cluster. The newest version is spared for an hour.
+No version ends in this way while a collection is put off because it is early;
+see "Automatic collections" in *pinfs-tree*(7).
 
 A peer that keeps records, and whose repository *pinfs* has created, is faster
 if a read, a write or the copy of a present version lacks room. The first group

@@ -257,7 +257,9 @@ This section describes the connection to Kubo. The prefix is
 	times as long, up to this value.
 
 *unpin_timeout* = "3h0m0s", *repogc_timeout* = "24h0m0s"; from 0 up
-	These are the time limits for unpin calls and for garbage collection.
+	These are the time limits for unpin calls and for garbage collection. A
+	collection frees nothing before it has read all pinned content. If it
+	reaches its limit, _health/problems_ says so.
 
 *ipfs_request_timeout* = "5m0s"; from 0 up
 	This is the default limit for other calls.

@@ -26,6 +26,15 @@ void eviction_note_new_version(struct eviction *eviction)
 	eviction->new_versions++;
 }
 
+static struct tracker_room room_of(const struct eviction *eviction)
+{
+	struct tracker_room room = { .is_guarded = false };
+
+	if (eviction->folders->cluster->tracker)
+		tracker_room_state(eviction->folders->cluster->tracker, &room);
+	return room;
+}
+
 /* ---- gradually ---- */
 
 /* If Kubo has no storage limit, the disk of the data folder is taken to be Kubo's disk, as in
@@ -50,11 +59,12 @@ static bool is_short_of_space(struct cluster *cluster)
 	       free_bytes + kubo.passing < (free_bytes + kubo.repo.repo_size) / ROOM_SHORT_PART;
 }
 
+/* No version ends because of garbage whose collection pinfs has put off. */
 static bool must_evict(const struct eviction *eviction)
 {
 	return (eviction->is_confirmed ||
 		clock_mono_ms() - eviction->confirmed_ms >= UNCONFIRMED_MS) &&
-	       is_short_of_space(eviction->folders->cluster);
+	       is_short_of_space(eviction->folders->cluster) && !room_of(eviction).is_postponed;
 }
 
 static bool is_step_due(const struct eviction *eviction)
@@ -155,15 +165,6 @@ static bool can_press(const struct eviction *eviction, const struct eviction_sur
 	return (survey->n > 0 || survey->present_bytes > 0) && room->is_guarded &&
 	       eviction->folders->keeps_records &&
 	       !tracker_unpin_refusal(eviction->folders->cluster->tracker);
-}
-
-static struct tracker_room room_of(const struct eviction *eviction)
-{
-	struct tracker_room room = { .is_guarded = false };
-
-	if (eviction->folders->cluster->tracker)
-		tracker_room_state(eviction->folders->cluster->tracker, &room);
-	return room;
 }
 
 bool eviction_tick(struct eviction *eviction, const struct retention_clock *clock)

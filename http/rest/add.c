@@ -418,6 +418,8 @@ static ssize_t add_read(void *arg, void *to, size_t n)
 		add_fail(add, full.code, &full);
 		return full.code;
 	}
+	if (tracker)
+		tracker_note_gc_waiter(tracker);
 	memcpy(to, add->body.data + add->body_at, n);
 	add->body_at += n;
 	if (left - n < BODY_WAITING_MAX / 2)

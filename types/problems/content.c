@@ -235,15 +235,29 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"the last garbage collection has failed, so space was not freed: {error}"
 		"{if unpin_disable}. With unpin_disable, a copy that lacks a block keeps its pin, "
 		"which stops every collection. Bring the block back, or start pinfs without that "
-		"setting, which also carries out all refused unpins{end}",
+		"setting, which also carries out all refused unpins{end}"
+		"{if timed_out}. It has reached repogc_timeout, and Kubo frees nothing before it "
+		"has read all pinned content{end}"
+		"{if kubo_ended}. Kubo has ended meanwhile. Unless somebody has stopped it, it has "
+		"probably run out of memory{end}",
 		{ { NULL, "end this report: {command}", DISMISSES("collection_failed") },
+		  { "; ",
+		    "raise ipfs_connector.ipfshttp.repogc_timeout in service.json, and restart "
+		    "pinfs",
+		    .when = "timed_out" },
+		  { "; ",
+		    "give Kubo about 1.4 GB of memory or swap for each terabyte, or more for small "
+		    "files, and restart pinfs",
+		    .when = "kubo_ended" },
+		  { ". ", "To try again at once, write to ipfs/gc, which {harm}",
+		    .unless = "other_cause", COLLECTS },
 		  { "; ",
 		    "wait for the scrub, if ipfs/scrub shows one. If pinfs has not created Kubo's "
 		    "repository, also heal or remove the pins in status/damaged that were not made "
 		    "in files/. Then write to ipfs/gc, which {harm}",
 		    .page = "try again when this machine has checked its copies. If pinfs has not "
 			    "created Kubo's repository, first heal the damaged pins",
-		    COLLECTS } },
+		    .when = "other_cause", COLLECTS } },
 	},
 	[PROBLEM_SAVE_FAILED] = {
 		"save_failed", SEVERITY_WARNING,

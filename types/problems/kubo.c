@@ -1,5 +1,6 @@
 /* The problems of the Kubo process: whether it runs, works, and is the right one. */
 #include "types/problem_kinds.h"
+#include "util/disk_space.h"
 
 /* clang-format off */
 const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
@@ -40,7 +41,8 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 	},
 	[PROBLEM_KUBO_DISK_FULL] = {
 		"kubo_disk_full", SEVERITY_ERROR,
-		"Kubo's disk is full, so pins fail",
+		"Kubo's disk is full, so pins fail"
+		"{if lacks_inodes}. It " DISK_LACKS_INODES "{end}",
 		{ { ": ",
 		    "free space on that disk, then restart Kubo, which may not write before; "
 		    "the pins are retried. A Kubo that pinfs has started restarts by itself" } },

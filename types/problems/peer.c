@@ -1,5 +1,6 @@
 /* The problems of the process, its pinset, and the consensus. */
 #include "types/problem_kinds.h"
+#include "util/disk_space.h"
 
 #define RESTORE_COPY "{@pinfs} --export {copy:word} | sed '1i {import_options}' > {import:word}"
 
@@ -253,7 +254,8 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 	},
 	[PROBLEM_DISK_NEARLY_FULL] = {
 		"disk_nearly_full", SEVERITY_WARNING,
-		"the disk of the data folder is nearly full: {free_mib} MiB are free",
+		"the disk of the data folder is nearly full: {free_mib} MiB are free"
+		"{if lacks_inodes}, but it " DISK_LACKS_INODES "{end}",
 	},
 	[PROBLEM_STORE_NEARLY_FULL] = {
 		"store_nearly_full", SEVERITY_WARNING,

@@ -63,24 +63,13 @@ static const struct scenario seeded_runs[] = {
 /* Returns the scenario with the number @index, counted from 0, or NULL after the last one. */
 static const struct scenario *scenario_at(unsigned index)
 {
-	static const struct scenario *const tables[] = { scenarios,
-							 copy_scenarios,
-							 keeping_scenarios,
-							 rescue_scenarios,
-							 declined_scenarios,
-							 frame_scenarios,
-							 forgetting_scenarios,
-							 report_scenarios,
-							 unit_scenarios,
-							 moving_scenarios,
-							 divided_scenarios,
-							 time_scenarios,
-							 hole_scenarios,
-							 last_version_scenarios,
-							 lost_merge_scenarios,
-							 lost_base_scenarios,
-							 relay_scenarios,
-							 choice_scenarios };
+	static const struct scenario *const tables[] = {
+		scenarios,           copy_scenarios,  keeping_scenarios,      rescue_scenarios,
+		declined_scenarios,  frame_scenarios, collection_scenarios,   forgetting_scenarios,
+		report_scenarios,    unit_scenarios,  moving_scenarios,       divided_scenarios,
+		time_scenarios,      hole_scenarios,  last_version_scenarios, lost_merge_scenarios,
+		lost_base_scenarios, relay_scenarios, choice_scenarios
+	};
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
 		for (const struct scenario *scenario = tables[i]; scenario->name; scenario++)

@@ -4,6 +4,7 @@
 #include "cluster/tracker/room.h"
 
 #define MB INT64_C(1000000)
+#define MINUTE_MS INT64_C(60000)
 #define GIB (INT64_C(1) << 30)
 
 static const struct room_miss none;
@@ -66,13 +67,77 @@ TEST(a_collection_is_repeated_only_after_growth_or_an_unpin)
 	assert_int_equal(INT64_MAX, room_collect_ms(&room, true));
 	room.has_unpinned = true;
 	assert_int_equal(120000, room_collect_ms(&room, true));
-	assert_int_equal(160000, room_collect_ms(&room, false));
+	assert_int_equal(300000, room_collect_ms(&room, false));
 	room.has_unpinned = false;
 	room.collected_size -= 2 * MB;
 	assert_int_equal(120000, room_collect_ms(&room, true));
 	assert_int_equal(INT64_MAX, room_collect_ms(&room, false));
 	room.collected_size -= 4 * MB;
 	assert_int_equal(0, room_collect_ms(&room, false));
+}
+
+/* A repository near its limit of 1000 MB, whose last collection took a minute and ended at 0. */
+static struct room near_the_limit(int64_t collected, int64_t size)
+{
+	return (struct room){ .guarded = true,
+			      .disk_size = 500 * GIB,
+			      .disk_free = 100 * GIB,
+			      .repo_size = (uint64_t)size,
+			      .repo_max = 1000 * MB,
+			      .collected_size = (uint64_t)collected,
+			      .took_ms = MINUTE_MS };
+}
+
+TEST(a_collection_is_urgent_in_half_the_margin_if_the_growth_could_take_the_rest)
+{
+	struct room room = near_the_limit(0, 950 * MB);
+
+	assert_false(room_is_urgent(&room, false));
+	assert_true(room_is_urgent(&room, true));
+	room.repo_size++;
+	assert_true(room_is_urgent(&room, false));
+	room = near_the_limit(980 * MB, 990 * MB);
+	assert_true(room_is_urgent(&room, false));
+	room.repo_size--;
+	assert_false(room_is_urgent(&room, false));
+}
+
+TEST(an_early_collection_rests_ten_times_as_long_as_an_urgent_one)
+{
+	struct room room = near_the_limit(980 * MB, 981 * MB);
+
+	room.has_unpinned = true;
+	assert_int_equal(200 * MINUTE_MS, room_collect_ms(&room, false));
+	assert_false(room_is_postponed(&room, 19 * MINUTE_MS));
+	assert_true(room_is_postponed(&room, 20 * MINUTE_MS));
+	assert_false(room_is_postponed(&room, 200 * MINUTE_MS));
+	room.repo_size = 995 * MB;
+	assert_int_equal(20 * MINUTE_MS, room_collect_ms(&room, false));
+}
+
+TEST(a_collection_that_gave_way_stays_due_and_rests_until_it_is_urgent)
+{
+	struct room room = near_the_limit(500 * MB, 920 * MB);
+
+	room_note_start(&room);
+	room_note_end(&room, 0, MINUTE_MS, true);
+	room_note_size(&room, true);
+	assert_int_equal(201 * MINUTE_MS, room_collect_ms(&room, false));
+	assert_int_equal(0, room_collect_ms(&room, true));
+	room.repo_size = 951 * MB;
+	assert_int_equal(0, room_collect_ms(&room, false));
+}
+
+TEST(tiny_blocks_that_take_the_inodes_are_collected_once)
+{
+	struct room room = small_disk(MB / 10, 75 * MB);
+
+	room.inode_bytes = 75 * MB;
+	assert_int_equal(INT64_MAX, room_collect_ms(&room, false));
+	room.is_inode_bound = true;
+	assert_int_equal(0, room_collect_ms(&room, false));
+	room_note_size(&room, true);
+	assert_int_equal(INT64_MAX, room_collect_ms(&room, true));
 }
 
 TEST(other_repositories_have_no_collection_and_no_limit)

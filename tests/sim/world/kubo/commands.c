@@ -128,19 +128,33 @@ static int64_t show_repository(struct command *command)
 					(json_int_t)command->node->storage_max, "NumObjects", 0));
 }
 
+/* Kubo reports a hole at once, but then reads all other blocks before it gives up. */
 static int64_t collect(struct command *command)
 {
-	if (!node_begin_collection(command->node)) {
-		reply(command, json_pack("{so}", "Error",
-					 json_sprintf("could not retrieve links for %s: " NOT_LOCAL,
-						      cid_text(&command->node->obstacle).s)));
-		return reply(
-		    command,
-		    json_pack("{ss}", "Error",
-			      "garbage collection aborted: could not retrieve some links"));
+	struct node *node = command->node;
+
+	if (!command->collection) {
+		if (!node_begin_collection(node)) {
+			reply(command,
+			      json_pack("{so}", "Error",
+					json_sprintf("could not retrieve links for %s: " NOT_LOCAL,
+						     cid_text(&node->obstacle).s)));
+			node_lock(node);
+		}
+		node->n_gc_calls++;
+		command->collection = node->collection;
+		command->collected = time_running() + node->collection_time;
 	}
-	node_end_collection(command->node);
-	return COMMAND_DONE;
+	if (node->collection != command->collection) /* The machine was mended. */
+		return COMMAND_DONE;
+	if (time_running() < command->collected)
+		return SECOND;
+	node_end_collection(node);
+	if (node->may_sweep)
+		return COMMAND_DONE;
+	return reply(command,
+		     json_pack("{ss}", "Error",
+			       "garbage collection aborted: could not retrieve some links"));
 }
 
 static int64_t verify_repository(struct command *command)
@@ -503,7 +517,7 @@ static bool needs_lock(const struct command *command)
 	if (strcmp(command->name, "pin/add") == 0)
 		return !cid_defined(&command->pinning);
 	return strcmp(command->name, "pin/rm") == 0 || strcmp(command->name, "pin/update") == 0 ||
-	       strcmp(command->name, "repo/gc") == 0;
+	       (strcmp(command->name, "repo/gc") == 0 && !command->collection);
 }
 
 int64_t command_step(struct command *command)
@@ -565,11 +579,18 @@ static void free_command(struct command *command)
 	free(command);
 }
 
+void command_cancel(struct command *command)
+{
+	command->is_running = false;
+	if (command->node->collection == command->collection)
+		command->node->collection = 0;
+}
+
 void command_end(struct command *command)
 {
 	const struct node *node = command->node;
 
-	command->is_running = false;
+	command_cancel(command);
 	buf_deinit(&command->upload);
 	buf_deinit(&command->output);
 	if (list_empty(&command->item))

@@ -26,6 +26,10 @@ struct command {
 	uint64_t number;
 	bool is_running;
 	struct cid pinning; /* the tree that it is fetching for a pin, if any */
+
+	/* The number of the collection that repo/gc has begun, or 0, and the time of its end. */
+	unsigned collection;
+	int64_t collected;
 };
 
 /* Creates the command for @url, and lists it as running if the node is. */
@@ -37,6 +41,9 @@ int64_t command_step(struct command *command);
 /* Reports that the upload has grown. Kubo acts at the closing delimiter of a form, without waiting
  * for the end of the request. */
 void command_note_upload(struct command *command);
+
+/* Lists the command as ended. Its collection releases the lock, and removes nothing. */
+void command_cancel(struct command *command);
 
 /* Gives up the command. The node frees it when it no longer lists it. */
 void command_end(struct command *command);

@@ -106,7 +106,7 @@ void node_stop(struct node *node)
 void node_end_commands(struct node *node)
 {
 	list_each_entry (struct command, command, &node->commands, item)
-		command->is_running = false;
+		command_cancel(command);
 }
 
 /* ---- connections ---- */
@@ -553,10 +553,17 @@ static void protect(void *node, const struct cid *cid, const struct buf *bytes)
 		blocks_visit_tree(cid, note_orphan, node);
 }
 
+void node_lock(struct node *node)
+{
+	static unsigned n_collections;
+
+	node->collection = ++n_collections;
+	node->may_sweep = false;
+}
+
 /* The real collection waits for a running pin/add, which comes to the same for the blocks. */
 bool node_begin_collection(struct node *node)
 {
-	static unsigned n_collections;
 	unsigned met = 0;
 
 	if (node->collection)
@@ -567,7 +574,8 @@ bool node_begin_collection(struct node *node)
 		met |= walk(node, &pin->cid, pin->is_recursive, protect, node);
 	if (met & (MET_MISSING_NODE | MET_UNREADABLE))
 		return false;
-	node->collection = ++n_collections;
+	node_lock(node);
+	node->may_sweep = true;
 	collection_began[node->machine->index] = time_running();
 	return true;
 }
@@ -577,6 +585,8 @@ void node_end_collection(struct node *node)
 	if (!node->collection)
 		return;
 	node->collection = 0;
+	if (!node->may_sweep)
+		return;
 	list_each_entry (struct command, command, &node->commands, item)
 		if (command->is_running && cid_defined(&command->pinning))
 			walk(node, &command->pinning, true, protect, node);

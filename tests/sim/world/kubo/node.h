@@ -39,7 +39,10 @@ struct node {
 	bool empties_all;
 	/* The number of the running garbage collection, or 0. Calls that pin wait for it. */
 	unsigned collection;
-	struct cid obstacle; /* a block that has made the last collection fail */
+	bool may_sweep;          /* That collection has found all blocks of the pins. */
+	struct cid obstacle;     /* a block that has made the last collection fail */
+	int64_t collection_time; /* how long a call of repo/gc takes */
+	unsigned n_gc_calls;     /* how many of these calls have got the lock */
 
 	unsigned run; /* counts the starts; 0 while the node is stopped */
 	/* It exchanges no blocks, not even through a tunnel, although pinfs reaches the others. */
@@ -194,6 +197,9 @@ void node_mark_pinned(const struct node *node);
  * running commands protect. Returns false, and begins none, if a block of a pin is missing
  * or unreadable. A link with the raw codec protects one block of any codec, and may dangle. */
 bool node_begin_collection(struct node *node);
+
+/* Takes the lock of a collection, as one does that cannot succeed. */
+void node_lock(struct node *node);
 
 /* Ends the running collection, if there is one, and removes the unprotected blocks. The seed
  * decides about each block that has arrived meanwhile. */

@@ -1,0 +1,305 @@
+/* Scenarios in which the collections of a lone holder take long. */
+#include <string.h>
+
+#include "tests/sim/world/copies.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/replace.h"
+#include "types/cid_block.h"
+
+#define GARBAGE_BYTES (2 << 20) /* A smaller growth is no reason for an automatic collection. */
+#define COLLECTION_TIME (5 * MINUTE)
+/* How much of its limit the repository uses. */
+#define EARLY_PERCENT 91
+#define URGENT_PERCENT 97
+
+static struct cid garbage;
+
+static void fill_to(unsigned percent)
+{
+	set_kubo_limit(alice, node_size(node_of(alice)) * 100 / percent);
+}
+
+static void store_garbage(void)
+{
+	static const char zeros[GARBAGE_BYTES];
+
+	cid_of_block(CODEC_RAW, zeros, sizeof(zeros), &garbage);
+	need(node_store(node_of(alice), &garbage, zeros, sizeof(zeros)));
+	node_of(alice)->collection_time = COLLECTION_TIME;
+}
+
+static void await_collection(unsigned number, int64_t bound)
+{
+	const int64_t deadline = time_running() + bound;
+
+	while (node_of(alice)->n_gc_calls < number) {
+		if (time_running() > deadline)
+			wrong("collection %u does not begin", number);
+		fiber_sleep(SECOND);
+	}
+}
+
+static void begin_collection_at(unsigned percent)
+{
+	store_garbage();
+	fill_to(percent);
+	await_collection(1, 2 * MINUTE);
+}
+
+static void expect_collections(unsigned n, bool has_garbage)
+{
+	if (node_of(alice)->n_gc_calls != n)
+		wrong("%u collections have begun, in place of %u", node_of(alice)->n_gc_calls, n);
+	if ((node_block(node_of(alice), &garbage) != NULL) != has_garbage)
+		wrong("the garbage should be %s", has_garbage ? "there" : "gone");
+}
+
+static void expect_failure(const char *words)
+{
+	static struct buf problems;
+
+	files_check_health(alice, &problems);
+	if (!files_has_problem(alice, PROBLEM_COLLECTION_FAILED) ||
+	    !strstr((const char *)problems.data, words))
+		wrong("health/problems should say \"%s\": %s", words, (const char *)problems.data);
+}
+
+static void expect_no_failure(void)
+{
+	if (files_has_problem(alice, PROBLEM_COLLECTION_FAILED))
+		wrong("alice reports a failed collection");
+}
+
+static void expect_prompt_sync(void)
+{
+	save(alice, "trip/hotel.txt");
+	if (!sync_folder(alice, "trip", 10 * SECOND))
+		wrong("the collection delays a pin by more than 10 s");
+}
+
+static void expect_it_to_finish_despite_a_pin(void)
+{
+	save(alice, "trip/hotel.txt");
+	wait_for(COLLECTION_TIME + MINUTE);
+	expect_collections(1, false);
+	settle();
+	expect_own_copy(alice);
+}
+
+static void an_early_collection_gives_way_to_a_pin_and_is_repeated_after_a_rest(void)
+{
+	share_a_folder(1);
+	begin_collection_at(EARLY_PERCENT);
+	expect_prompt_sync();
+	expect_no_failure();
+	kill_pinfs(alice);
+	start(alice);
+	wait_for(9 * MINUTE);
+	expect_collections(1, true);
+	await_collection(2, 20 * MINUTE);
+	wait_for(COLLECTION_TIME + MINUTE);
+	expect_collections(2, false);
+	settle();
+	expect_own_copy(alice);
+}
+
+static void a_collection_that_gave_way_begins_again_when_it_is_urgent(void)
+{
+	share_a_folder(1);
+	begin_collection_at(EARLY_PERCENT);
+	expect_prompt_sync();
+	fill_to(URGENT_PERCENT);
+	await_collection(2, 2 * MINUTE);
+}
+
+static void a_collection_that_has_become_urgent_does_not_give_way(void)
+{
+	share_a_folder(1);
+	begin_collection_at(EARLY_PERCENT);
+	fill_to(URGENT_PERCENT);
+	wait_for(MINUTE);
+	expect_it_to_finish_despite_a_pin();
+}
+
+static void a_write_to_ipfs_gc_makes_an_early_collection_a_requested_one(void)
+{
+	share_a_folder(1);
+	begin_collection_at(EARLY_PERCENT);
+	free_space(alice);
+	expect_it_to_finish_despite_a_pin();
+}
+
+static void a_write_to_ipfs_gc_frees_a_removed_folder_despite_an_early_collection(void)
+{
+	struct cid plan;
+
+	share_a_folder(1);
+	plan = block_of(alice, "trip/plan.txt");
+	unpin_all(alice);
+	settle();
+	begin_collection_at(EARLY_PERCENT);
+	free_space(alice);
+	wait_for(COLLECTION_TIME + MINUTE);
+	if (node_block(node_of(alice), &plan))
+		wrong("the removed folder still takes space");
+}
+
+static void a_client_that_awaits_its_collection_does_not_wait_for_an_early_one(void)
+{
+	int64_t began;
+
+	share_a_folder(1);
+	begin_collection_at(EARLY_PERCENT);
+	node_of(alice)->collection_time = SECOND;
+	began = time_running();
+	collect_through_peer(alice);
+	if (time_running() > began + 10 * SECOND)
+		wrong("the client has waited");
+	expect_collections(2, false);
+}
+
+static void a_restart_without_changes_causes_no_collection_whatever_the_clock_says(void)
+{
+	share_a_folder(1);
+	store_garbage();
+	node_pin(node_of(alice), &garbage, true);
+	begin_collection_at(URGENT_PERCENT);
+	wait_for(COLLECTION_TIME + MINUTE);
+	kill_pinfs(alice);
+	for (int64_t years = -1; years <= 1; years++) {
+		set_clock_error(alice, years * 365 * DAY);
+		start(alice);
+		wait_for(3 * MINUTE);
+		expect_collections(1, true);
+		stop(alice);
+	}
+}
+
+static void an_urgent_collection_that_a_stop_has_interrupted_follows_the_next_start(void)
+{
+	share_a_folder(1);
+	begin_collection_at(URGENT_PERCENT);
+	wait_for(MINUTE);
+	stop(alice);
+	start(alice);
+	await_collection(2, MINUTE);
+}
+
+static void a_collection_stops_at_the_first_hole_and_works_when_all_holes_have_frames(void)
+{
+	struct cid leaves[2];
+
+	share_a_folder(1);
+	save_large(alice, "trip/film.mp4");
+	save_large(alice, "work/talk.mp4");
+	settle();
+	leaves[0] = leaf_of(alice, "trip/film.mp4");
+	leaves[1] = leaf_of(alice, "work/talk.mp4");
+	destroy_block(&leaves[0]);
+	destroy_block(&leaves[1]);
+	begin_collection_at(URGENT_PERCENT);
+	wait_for(SECOND);
+	if (node_of(alice)->collection)
+		wrong("the doomed collection still runs");
+	expect_failure("could not retrieve links");
+	wait_for(4 * COLLECTION_TIME);
+	expect_collections(2, false);
+	expect_no_failure();
+}
+
+static void a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_repeats_it(void)
+{
+	peers_configure(
+	    json_pack("{s{s{ss}}}", "ipfs_connector", "ipfshttp", "repogc_timeout", "1m"));
+	share_a_folder(1);
+	collect_through_peer(alice);
+	wait_for(SECOND);
+	store_garbage();
+	fill_to(EARLY_PERCENT);
+	await_collection(2, 2 * MINUTE);
+	wait_for(2 * COLLECTION_TIME);
+	expect_collections(2, true);
+	expect_failure("raise ipfs_connector.ipfshttp.repogc_timeout");
+	stop(alice);
+	start(alice);
+	await_collection(3, MINUTE);
+}
+
+static void if_kubo_dies_during_a_collection_the_problem_names_memory(void)
+{
+	share_a_folder(1);
+	begin_collection_at(URGENT_PERCENT);
+	stop_kubo(alice);
+	start(alice);
+	wait_for(COLLECTION_TIME);
+	expect_collections(1, true);
+	expect_failure("run out of memory");
+}
+
+static void no_version_ends_while_an_early_collection_is_put_off(void)
+{
+	int versions;
+
+	share_a_folder(1);
+	store_garbage();
+	node_pin(node_of(alice), &garbage, true);
+	node_of(alice)->collection_time = 20 * SECOND;
+	collect_through_peer(alice);
+	for (int i = 0; i < 4; i++) {
+		save(alice, "trip/plan.txt");
+		wait_for(2 * MINUTE);
+	}
+	versions = files_read_versions(alice, "trip", NULL);
+	fill_to(URGENT_PERCENT); /* Without growth, that is not urgent. */
+	wait_for(30 * MINUTE);
+	expect_collections(1, true);
+	if (files_read_versions(alice, "trip", NULL) != versions)
+		wrong("a version has ended, although its space is not freed");
+}
+
+static void edits_requests_and_crashes_at_any_moment_of_a_collection_lose_nothing(void)
+{
+	share_a_folder(1);
+	for (int i = 0; i < 40; i++) {
+		store_garbage();
+		node_of(alice)->collection_time = (i % 8) * SECOND;
+		fill_to(one_in(DICE_SYSTEM, 4) ? URGENT_PERCENT : EARLY_PERCENT);
+		for (int k = 0; k < 200 && !node_of(alice)->collection; k++)
+			fiber_sleep(100 * MILLISECOND);
+		if (one_in(DICE_SYSTEM, 2))
+			save_a_note(alice);
+		while (!one_in(DICE_SYSTEM, 30))
+			fiber_sleep(100 * MILLISECOND);
+		if (one_in(DICE_SYSTEM, 3))
+			free_space(alice);
+		if (one_in(DICE_SYSTEM, 6)) {
+			kill_pinfs(alice);
+			start(alice);
+		}
+		wait_for(STORE_TIME);
+		expect_no_failure();
+	}
+	settle();
+	expect_own_copy(alice);
+}
+
+const struct scenario collection_scenarios[] = {
+	SCENARIO(an_early_collection_gives_way_to_a_pin_and_is_repeated_after_a_rest),
+	SCENARIO(a_collection_that_gave_way_begins_again_when_it_is_urgent),
+	SCENARIO(a_collection_that_has_become_urgent_does_not_give_way),
+	SCENARIO(a_write_to_ipfs_gc_makes_an_early_collection_a_requested_one),
+	SCENARIO(a_write_to_ipfs_gc_frees_a_removed_folder_despite_an_early_collection),
+	SCENARIO(a_client_that_awaits_its_collection_does_not_wait_for_an_early_one),
+	SCENARIO(a_restart_without_changes_causes_no_collection_whatever_the_clock_says),
+	SCENARIO(an_urgent_collection_that_a_stop_has_interrupted_follows_the_next_start),
+	SCENARIO(a_collection_stops_at_the_first_hole_and_works_when_all_holes_have_frames),
+	SCENARIO(a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_repeats_it),
+	SCENARIO(if_kubo_dies_during_a_collection_the_problem_names_memory),
+	SCENARIO(no_version_ends_while_an_early_collection_is_put_off),
+	SCENARIO(edits_requests_and_crashes_at_any_moment_of_a_collection_lose_nothing),
+	{ NULL },
+};
