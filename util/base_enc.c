@@ -80,14 +80,17 @@ static inline void base32_group(uint8_t to[8], uint64_t bits, const uint8_t pair
 
 static inline uint64_t load_40(const uint8_t *data)
 {
-	return (uint64_t)data[0] << 32 | (uint64_t)data[1] << 24 | (uint64_t)data[2] << 16 |
-	       (uint64_t)data[3] << 8 | data[4];
+	uint32_t first;
+
+	memcpy(&first, data, sizeof(first));
+	return (uint64_t)__builtin_bswap32(first) << 8 | data[4];
 }
 
 static int base32_encode(struct buf *out, const uint8_t *data, size_t n,
 			 const uint8_t pairs[PAIRS_32])
 {
-	uint8_t *to, rest[5] = { 0 }, text[8];
+	uint64_t rest = 0;
+	uint8_t *to, *end;
 	size_t len, i;
 	int r;
 
@@ -98,13 +101,13 @@ static int base32_encode(struct buf *out, const uint8_t *data, size_t n,
 	if (r < 0)
 		return r;
 	to = out->data + out->len;
+	end = to + len;
 	for (i = 0; i + 5 <= n; i += 5, to += 8)
 		base32_group(to, load_40(data + i), pairs);
-	if (i < n) {
-		memcpy(rest, data + i, n - i);
-		base32_group(text, load_40(rest), pairs);
-		memcpy(to, text, len % 8);
-	}
+	for (unsigned shift = 32; i < n; i++, shift -= 8)
+		rest |= (uint64_t)data[i] << shift;
+	for (; to < end; rest <<= 5)
+		*to++ = pairs[2 * (rest >> 35 & 31) + 1];
 	out->len += len;
 	return 0;
 }

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "util/text_words.h"
 #include "util/utf8.h"
 
 static const char hex[] = "0123456789abcdef";
@@ -66,11 +67,23 @@ static char *put_special(char *to, const uint8_t *bytes, size_t n, size_t *ret_l
 	return json_write_put(to, bytes, len);
 }
 
-char *json_put_string(char *to, const char *text, size_t n)
+/* Returns whether json_plain is true for all bytes of @word. If they are ASCII, each subtraction
+ * sets a top bit only if a byte is smaller than what it subtracts. */
+static inline bool is_plain(uint64_t word)
 {
-	const uint8_t *bytes = (const uint8_t *)text;
+	const uint64_t ones = TEXT_WORD_OF(1), control = word - TEXT_WORD_OF(' ');
+	const uint64_t quote_or_ampersand =
+	    ((word | TEXT_WORD_OF('"' ^ '&')) ^ TEXT_WORD_OF('&')) - ones;
+	const uint64_t angle = ((word | TEXT_WORD_OF('<' ^ '>')) ^ TEXT_WORD_OF('>')) - ones;
+	const uint64_t backslash = (word ^ TEXT_WORD_OF('\\')) - ones;
 
-	*to++ = '"';
+	return ((word | control | quote_or_ampersand | angle | backslash) & TEXT_WORD_OF(0x80)) ==
+	       0;
+}
+
+/* Inlining would add a stack-protector check to each plain string. */
+static __attribute__((noinline)) char *put_escaped(char *to, const uint8_t *bytes, size_t n)
+{
 	for (size_t i = 0, len; i < n; i += len) {
 		len = 1;
 		if (json_plain[bytes[i]])
@@ -78,6 +91,18 @@ char *json_put_string(char *to, const char *text, size_t n)
 		else
 			to = put_special(to, bytes + i, n - i, &len);
 	}
+	return to;
+}
+
+char *json_put_string(char *to, const char *text, size_t n)
+{
+	const uint8_t *bytes = (const uint8_t *)text;
+
+	*to++ = '"';
+	if (n > 0 && text_words_all(bytes, n, is_plain))
+		to = json_write_put(to, bytes, n);
+	else
+		to = put_escaped(to, bytes, n);
 	*to++ = '"';
 	return to;
 }

@@ -2,56 +2,84 @@
 
 #include <errno.h>
 #include <stdbool.h>
-#include <time.h>
+#include <string.h>
 
 #define NS_PER_S 1000000000
 #define FRACTION_MAX 64 /* bytes; far more digits than any program writes */
 
-static void put_2(char *out, int value)
+#define DAY_S 86400
+#define ERA_DAYS 146097      /* The calendar repeats after an era of 400 years. */
+#define MARCH_TO_JANUARY 306 /* days */
+
+struct date {
+	unsigned year, month, day;
+};
+
+#define DECADE(tens)                                                                               \
+	tens "0" tens "1" tens "2" tens "3" tens "4" tens "5" tens "6" tens "7" tens "8" tens "9"
+
+/* Writes @value, which is less than 100, with two digits. */
+static void put_2(char *out, size_t value)
 {
-	out[0] = (char)('0' + value / 10);
-	out[1] = (char)('0' + value % 10);
+	static const char pairs[] = DECADE("0") DECADE("1") DECADE("2") DECADE("3") DECADE("4")
+	    DECADE("5") DECADE("6") DECADE("7") DECADE("8") DECADE("9");
+
+	memcpy(out, &pairs[2 * value], 2);
 }
 
-/* Sets the date and the time of day like gmtime_r, which takes a lock and 5 % of the time of a
- * dump. Source: civil_from_days by Howard Hinnant. Its years begin in March, and an era has 400
- * years. */
-static void split_time(int64_t unix_s, struct tm *ret)
+/* These two functions replace gmtime_r and timegm, which are slow and take a lock.
+ * They count days from 0001-01-01. Source: civil_from_days and days_from_civil by Howard Hinnant,
+ * whose years begin in March. */
+static struct date date_of(unsigned days)
 {
-	const uint64_t since_year_1 = (uint64_t)(unix_s - RFC3339_UNSET);
-	const int second = (int)(since_year_1 % 86400), days = (int)(since_year_1 / 86400) + 306;
-	const int of_era = days % 146097;
-	const int year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-	const int of_year = of_era - (365 * year + year / 4 - year / 100);
-	const int month = (5 * of_year + 2) / 153;
+	const unsigned era = (days + MARCH_TO_JANUARY) / ERA_DAYS;
+	const unsigned of_era = (days + MARCH_TO_JANUARY) % ERA_DAYS;
+	const unsigned year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
+	const unsigned of_year = of_era - (365 * year + year / 4 - year / 100);
+	const unsigned month = (5 * of_year + 2) / 153;
 
-	ret->tm_year = days / 146097 * 400 + year + (month >= 10) - 1900;
-	ret->tm_mon = (month + 2) % 12;
-	ret->tm_mday = of_year - (153 * month + 2) / 5 + 1;
-	ret->tm_hour = second / 3600;
-	ret->tm_min = second / 60 % 60;
-	ret->tm_sec = second % 60;
+	return (struct date){ .year = era * 400 + year + (month >= 10),
+			      .month = month >= 10 ? month - 9 : month + 3,
+			      .day = of_year - (153 * month + 2) / 5 + 1 };
+}
+
+/* The month 13 is the next January. One more era keeps the beginning of the year 0 positive. */
+static int64_t days_of(struct date date)
+{
+	const int64_t year = date.year + 400 - (date.month <= 2), month = (date.month + 9) % 12;
+
+	return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + date.day -
+	       1 - ERA_DAYS - MARCH_TO_JANUARY;
+}
+
+static bool date_exists(struct date date)
+{
+	return date.month >= 1 && date.month <= 12 && date.day >= 1 &&
+	       (date.day <= 28 ||
+		days_of(date) < days_of((struct date){ date.year, date.month + 1, 1 }));
 }
 
 int rfc3339_format(int64_t unix_s, char out[RFC3339_LEN])
 {
-	struct tm tm;
+	const uint64_t since_year_1 = (uint64_t)unix_s - (uint64_t)RFC3339_UNSET;
+	const unsigned second = (unsigned)(since_year_1 % DAY_S);
+	struct date date;
 
 	if (unix_s < RFC3339_UNSET || unix_s > RFC3339_MAX)
 		return -ERANGE;
-	split_time(unix_s, &tm);
-	put_2(out, (tm.tm_year + 1900) / 100);
-	put_2(out + 2, (tm.tm_year + 1900) % 100);
+	date = date_of((unsigned)(since_year_1 / DAY_S));
+	put_2(out, date.year / 100);
+	put_2(out + 2, date.year % 100);
 	out[4] = '-';
-	put_2(out + 5, tm.tm_mon + 1);
+	put_2(out + 5, date.month);
 	out[7] = '-';
-	put_2(out + 8, tm.tm_mday);
+	put_2(out + 8, date.day);
 	out[10] = 'T';
-	put_2(out + 11, tm.tm_hour);
+	put_2(out + 11, second / 3600);
 	out[13] = ':';
-	put_2(out + 14, tm.tm_min);
+	put_2(out + 14, second / 60 % 60);
 	out[16] = ':';
-	put_2(out + 17, tm.tm_sec);
+	put_2(out + 17, second % 60);
 	out[19] = 'Z';
 	return 0;
 }
@@ -82,7 +110,7 @@ int rfc3339_format_ns(struct buf *out, int64_t unix_ns)
 }
 
 /* Reads @n digits into *ret; false: another character. */
-static bool rfc3339_digits(const char *text, size_t n, int *ret)
+static bool rfc3339_digits(const char *text, size_t n, unsigned *ret)
 {
 	*ret = 0;
 	for (size_t i = 0; i < n; i++) {
@@ -98,7 +126,7 @@ static bool rfc3339_digits(const char *text, size_t n, int *ret)
 /* Parses all @n bytes as "Z", "+hh:mm" or "-hh:mm". */
 static bool parse_offset(const char *text, size_t n, int64_t *ret_s)
 {
-	int hour, minute;
+	unsigned hour, minute;
 
 	*ret_s = 0;
 	if (n == 1 && text[0] == 'Z')
@@ -108,7 +136,7 @@ static bool parse_offset(const char *text, size_t n, int64_t *ret_s)
 	if (!rfc3339_digits(text + 1, 2, &hour) || !rfc3339_digits(text + 4, 2, &minute) ||
 	    hour > 23 || minute > 59)
 		return false;
-	*ret_s = (int64_t)hour * 3600 + minute * 60;
+	*ret_s = ((int64_t)hour * 60 + minute) * 60;
 	if (text[0] == '-')
 		*ret_s = -*ret_s;
 	return true;
@@ -128,7 +156,8 @@ static int fraction_len(const char *text, size_t n)
 
 int rfc3339_parse(const char *text, size_t n, int64_t *ret_unix_s)
 {
-	struct tm given = { 0 }, tm;
+	unsigned hour, minute, second;
+	struct date date;
 	int64_t offset, seconds;
 	int fraction;
 
@@ -137,20 +166,13 @@ int rfc3339_parse(const char *text, size_t n, int64_t *ret_unix_s)
 	if (text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' ||
 	    text[16] != ':')
 		return -EINVAL;
-	if (!rfc3339_digits(text, 4, &given.tm_year) ||
-	    !rfc3339_digits(text + 5, 2, &given.tm_mon) ||
-	    !rfc3339_digits(text + 8, 2, &given.tm_mday) ||
-	    !rfc3339_digits(text + 11, 2, &given.tm_hour) ||
-	    !rfc3339_digits(text + 14, 2, &given.tm_min) ||
-	    !rfc3339_digits(text + 17, 2, &given.tm_sec))
+	if (!rfc3339_digits(text, 4, &date.year) || !rfc3339_digits(text + 5, 2, &date.month) ||
+	    !rfc3339_digits(text + 8, 2, &date.day) || !rfc3339_digits(text + 11, 2, &hour) ||
+	    !rfc3339_digits(text + 14, 2, &minute) || !rfc3339_digits(text + 17, 2, &second))
 		return -EINVAL;
-	given.tm_year -= 1900;
-	given.tm_mon--;
-	tm = given;
-	seconds = timegm(&tm); /* converts a 30th of February to a day that exists */
-	if (tm.tm_mon != given.tm_mon || tm.tm_mday != given.tm_mday ||
-	    tm.tm_hour != given.tm_hour || tm.tm_min != given.tm_min || tm.tm_sec != given.tm_sec)
+	if (!date_exists(date) || hour > 23 || minute > 59 || second > 59)
 		return -EINVAL;
+	seconds = RFC3339_UNSET + ((days_of(date) * 24 + hour) * 60 + minute) * 60 + second;
 	fraction = fraction_len(text + 19, n - 19);
 	if (fraction < 0 || !parse_offset(text + 19 + fraction, n - 19 - (size_t)fraction, &offset))
 		return -EINVAL;

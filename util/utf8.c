@@ -3,6 +3,8 @@
 #include <string.h>
 #include <unistr.h>
 
+#include "util/text_words.h"
+
 size_t utf8_len(const uint8_t *data, size_t n)
 {
 	ucs4_t rune;
@@ -36,9 +38,14 @@ size_t utf8_span(const void *data, size_t n)
 	return i;
 }
 
+static bool is_ascii(uint64_t word)
+{
+	return (word & TEXT_WORD_OF(0x80)) == 0;
+}
+
 bool utf8_valid(const void *data, size_t n)
 {
-	return utf8_span(data, n) == n;
+	return text_words_all(data, n, is_ascii) || utf8_span(data, n) == n;
 }
 
 bool utf8_is_start(const uint8_t *data, size_t n)

@@ -180,3 +180,20 @@ TEST(indented_json_has_one_value_per_line)
 			    (const char *)out.data);
 	buf_deinit(&out);
 }
+
+TEST(a_special_byte_is_escaped_wherever_it_is)
+{
+	char text[26], out[JSON_STRING_MAX(sizeof(text))];
+
+	for (size_t n = 1; n <= sizeof(text); n++) {
+		for (size_t at = 0; at < n; at++) {
+			memset(text, 'a', n);
+			for (unsigned byte = 0; byte < 256; byte++) {
+				text[at] = (char)byte;
+				assert_int_equal(json_plain[byte],
+						 json_put_string(out, text, n) == out + n + 2);
+				assert_int_equal(json_plain[byte] ? byte : '\\', out[1 + at]);
+			}
+		}
+	}
+}

@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -164,5 +165,29 @@ TEST(parse_is_strict)
 		if (rfc3339_parse(texts[i], strlen(texts[i]), &t) != -EINVAL)
 			fail_msg("\"%s\" is taken as %lld", texts[i], (long long)t);
 		assert_true(t == 77);
+	}
+}
+
+TEST(parse_accepts_the_same_days_as_the_c_library)
+{
+	static const int years[] = { 1, 4, 1900, 2000, 2023, 2024, 2100, 9999 };
+
+	for (size_t i = 0; i < sizeof(years) / sizeof(*years); i++) {
+		for (int n = 0; n < 14 * 33; n++) {
+			const int month = n / 33, day = n % 33;
+			struct tm tm = { .tm_year = years[i] - 1900,
+					 .tm_mon = month - 1,
+					 .tm_mday = day };
+			const time_t want = timegm(&tm);
+			const bool exists = tm.tm_mon == month - 1 && tm.tm_mday == day;
+			char text[64];
+			int64_t got;
+
+			snprintf(text, sizeof(text), "%04d-%02d-%02dT00:00:00Z", years[i], month,
+				 day);
+			assert_int_equal(exists ? 0 : -EINVAL,
+					 rfc3339_parse(text, RFC3339_LEN, &got));
+			assert_true(!exists || got == want);
+		}
 	}
 }
