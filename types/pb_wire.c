@@ -116,51 +116,73 @@ int pb_last(const uint8_t *data, size_t n, struct pb_field *ret, unsigned n_ret)
 	return more;
 }
 
-static size_t put_tag(uint8_t *to, unsigned field, enum pb_wire wire, uint64_t value)
-{
-	const size_t n = varint_put(to, (uint64_t)field << 3 | wire);
+/* The head of a field is its tag, and its value or length. Each of them normally has one byte. */
+struct head {
+	uint64_t tag, value;
+	size_t len;
+};
 
-	return n + varint_put(to + n, value);
+static inline struct head head_of(unsigned field, enum pb_wire wire, uint64_t value)
+{
+	const uint64_t tag = (uint64_t)field << 3 | wire;
+
+	return (struct head){ tag, value,
+			      (tag | value) < 0x80 ? 2 : varint_len(tag) + varint_len(value) };
+}
+
+static inline void put_head(uint8_t *to, struct head head)
+{
+	if (head.len > 2) {
+		varint_put(to + varint_put(to, head.tag), head.value);
+		return;
+	}
+	to[0] = (uint8_t)head.tag;
+	to[1] = (uint8_t)head.value;
+}
+
+/* Adds @n bytes to the output. Returns their address, or NULL if the writer has failed. */
+static inline uint8_t *extend(struct pb_writer *writer, size_t n)
+{
+	struct buf *out = writer->out;
+
+	if (writer->error == 0 && out->cap - out->len < n)
+		writer->error = buf_reserve(out, n);
+	if (writer->error < 0)
+		return NULL;
+	out->len += n;
+	return out->data + out->len - n;
 }
 
 void pb_put_uint(struct pb_writer *writer, unsigned field, uint64_t value)
 {
-	uint8_t bytes[2 * VARINT_MAX];
+	const struct head head = head_of(field, PB_VARINT, value);
+	uint8_t *to = extend(writer, head.len);
 
-	if (writer->error == 0)
-		writer->error =
-		    buf_append(writer->out, bytes, put_tag(bytes, field, PB_VARINT, value));
+	if (to)
+		put_head(to, head);
 }
 
 void pb_put_bytes(struct pb_writer *writer, unsigned field, const void *data, size_t n)
 {
-	uint8_t head[2 * VARINT_MAX];
-	const size_t head_len = put_tag(head, field, PB_BYTES, n);
+	const struct head head = head_of(field, PB_BYTES, n);
+	uint8_t *to = data ? extend(writer, head.len + n) : NULL;
 
-	if (!data || writer->error < 0)
+	if (!to)
 		return;
-	writer->error = buf_reserve(writer->out, head_len + n);
-	if (writer->error < 0)
-		return;
-	memcpy(writer->out->data + writer->out->len, head, head_len);
-	memcpy(writer->out->data + writer->out->len + head_len, data, n);
-	writer->out->len += head_len + n;
+	put_head(to, head);
+	memcpy(to + head.len, data, n);
 }
 
 void pb_embed_more(struct pb_writer *writer, unsigned field, size_t from, size_t more)
 {
-	uint8_t head[2 * VARINT_MAX];
-	const size_t n = put_tag(head, field, PB_BYTES, writer->out->len - from + more);
+	const size_t n = writer->out->len - from;
+	const struct head head = head_of(field, PB_BYTES, n + more);
+	uint8_t *end = extend(writer, head.len);
 
-	if (writer->error == 0)
-		writer->error = buf_reserve(writer->out, n);
-	if (writer->error < 0)
+	if (!end)
 		return;
-	if (writer->out->len > from)
-		memmove(writer->out->data + from + n, writer->out->data + from,
-			writer->out->len - from);
-	memcpy(writer->out->data + from, head, n);
-	writer->out->len += n;
+	memmove(end - n + head.len, end - n, n);
+	put_head(end - n, head);
 }
 
 int pb_end(struct pb_writer *writer)

@@ -1,5 +1,7 @@
 #include "types/peer_texts.h"
 
+#include <string.h>
+
 #define PROBES 8 /* possible slots per ID */
 
 const char *peer_texts_get(struct peer_texts *texts, const struct peerid *id, size_t *ret_len)
@@ -10,13 +12,42 @@ const char *peer_texts_get(struct peer_texts *texts, const struct peerid *id, si
 
 	for (size_t i = 0; i < PROBES; i++) {
 		entry = &texts->kept[(at + i) % PEER_TEXTS];
-		if (entry->len == 0 || peerid_equal(&entry->id, id))
+		if (entry->len == 0)
 			break;
+		if (entry->id.len == id->len && memcmp(entry->id.bytes, id->bytes, id->len) == 0) {
+			*ret_len = entry->len;
+			return entry->text;
+		}
 	}
-	if (!peerid_equal(&entry->id, id)) {
-		entry->id = *id;
-		entry->len = (uint8_t)peerid_format(id, entry->text);
-	}
+	entry->id = *id;
+	entry->len = (uint8_t)peerid_format(id, entry->text);
 	*ret_len = entry->len;
 	return entry->text;
+}
+
+int peer_ids_parse(struct peer_ids *ids, const char *text, size_t n, struct peerid *ret)
+{
+	struct peer_text *entry;
+	size_t at;
+	int r;
+
+	if (!ids || n < 2 || n > sizeof(entry->text))
+		return peerid_parse(text, n, ret, NULL);
+	at = 59 * (size_t)text[n - 2] + (size_t)text[n - 1];
+	for (size_t i = 0; i < PROBES; i++) {
+		entry = &ids->kept[(at + i) % PEER_TEXTS];
+		if (entry->len == 0)
+			break;
+		if (entry->len == n && memcmp(entry->text, text, n) == 0) {
+			*ret = entry->id;
+			return 0;
+		}
+	}
+	r = peerid_parse(text, n, ret, NULL);
+	if (r < 0)
+		return r;
+	entry->id = *ret;
+	entry->len = (uint8_t)n;
+	memcpy(entry->text, text, n);
+	return 0;
 }

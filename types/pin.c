@@ -8,7 +8,7 @@
 #include "util/container.h"
 #include "util/order.h"
 
-#define GROW_FIRST 8 /* a power of two */
+#define GROW_FIRST 4 /* a power of two */
 #define MEMORY_MAX (SIZE_MAX / 2)
 
 /* Zeroes the first @n bytes, and the lengths of the CIDs, which are behind them. */
@@ -50,7 +50,7 @@ void *pin_grow(struct pin *pin, void *array, size_t n, size_t size)
 {
 	void *ret;
 
-	/* The array is reallocated at 8, 16, 32 and so on. */
+	/* The array is reallocated at 4, 8, 16 and so on. */
 	if (n != 0 && (n < GROW_FIRST || (n & (n - 1)) != 0))
 		return array;
 	ret = pin_alloc(pin, (n ? 2 * n : GROW_FIRST) * size);
@@ -61,6 +61,8 @@ void *pin_grow(struct pin *pin, void *array, size_t n, size_t size)
 
 int pin_text_compare(const struct pin_text *a, const struct pin_text *b)
 {
+	if (a->n > 0 && b->n > 0 && a->p[0] != b->p[0]) /* Most keys need no call of memcmp. */
+		return a->p[0] - b->p[0];
 	return bytes_compare(a->p, a->n, b->p, b->n);
 }
 

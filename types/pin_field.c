@@ -28,7 +28,7 @@ int pin_add_text(struct pin *pin, const struct pin_field *field, const char *tex
 		return r;
 	if (field->value.kind == MP_ADDRESSES)
 		r = multiaddr_parse(text, n, entry, e);
-	else if (peerid_parse(text, n, entry, NULL) == 0 || peerid_from_name(text, n, entry) < 0)
+	else if (peerid_parse(text, n, entry, NULL) < 0 && peerid_from_name(text, n, entry) < 0)
 		r = peerid_parse(text, n, entry, e);
 	if (r < 0)
 		--*(size_t *)pin_member(pin, field->value.n);

@@ -104,3 +104,8 @@ int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t
  * pin's arena.
  */
 bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin);
+
+/* Works like pin_json_decode_canonical, but is faster for many pins, because it keeps their peer
+ * IDs in the cache @ids. */
+bool pin_json_decode_canonical_with(const char *text, size_t n, struct peer_ids *ids,
+				    struct pin *pin);

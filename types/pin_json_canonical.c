@@ -17,6 +17,7 @@
 struct cursor {
 	const char *p, *end;
 	struct pin *pin;
+	struct peer_ids *ids;
 	struct pin_text mode;
 };
 
@@ -150,6 +151,7 @@ static bool take_time(struct cursor *cursor, int64_t *ret)
 
 static bool take_cid(struct cursor *cursor, struct cid *ret)
 {
+	uint8_t lower_case = 'a' - 'A';
 	struct pin_text text;
 
 	if (TAKE(cursor, "null"))
@@ -160,10 +162,10 @@ static bool take_cid(struct cursor *cursor, struct cid *ret)
 		return cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 0;
 	if (text.p[0] != 'b')
 		return false;
-	for (size_t i = 1; i < text.n; i++)
-		if (text.p[i] >= 'A' && text.p[i] <= 'Z')
-			return false;
-	return cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 1;
+	/* Of the digits of base32, only capital letters lack this bit. */
+	for (size_t i = 0; i < text.n; i++)
+		lower_case &= (uint8_t)text.p[i];
+	return lower_case && cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 1;
 }
 
 static bool is_name(const struct pin_text *text, const char *name)
@@ -193,31 +195,36 @@ static bool canonical_address(const struct multiaddr *address, const struct pin_
 	return ret;
 }
 
-static bool take_list(struct cursor *cursor, const struct pin_field *field)
+/* Peer IDs are canonical only in base58. */
+static bool take_peer(struct cursor *cursor, struct peerid *ret)
 {
-	struct pin *pin = cursor->pin;
 	struct pin_text text;
 
+	return take_token(cursor, &text) && text.n >= 2 && (text.p[0] == '1' || text.p[0] == 'Q') &&
+	       peer_ids_parse(cursor->ids, text.p, text.n, ret) == 0;
+}
+
+static bool take_address(struct cursor *cursor, struct multiaddr *ret)
+{
+	struct pin_text text;
+
+	return take_text(cursor, &text) && multiaddr_parse(text.p, text.n, ret, NULL) >= 0 &&
+	       canonical_address(ret, &text);
+}
+
+static bool take_list(struct cursor *cursor, const struct pin_field *field)
+{
 	if (field->number == 0)
 		return TAKE(cursor, "null");
 	if (!TAKE(cursor, "["))
 		return false;
 	for (uint64_t n = 0; !TAKE(cursor, "]"); n++) {
-		if (n > 0 && !TAKE(cursor, ","))
+		void *entry;
+
+		if ((n > 0 && !TAKE(cursor, ",")) || pin_add(cursor->pin, field, &entry, NULL) < 0)
 			return false;
-		/* Peer IDs are canonical only in base58. */
-		if (field->value.kind == MP_PEERS && (!take_token(cursor, &text) || text.n < 2 ||
-						      (text.p[0] != '1' && text.p[0] != 'Q')))
-			return false;
-		if (field->value.kind == MP_ADDRESSES && !take_text(cursor, &text))
-			return false;
-		if (pin_add_text(pin, field, text.p, text.n, NULL) < 0)
-			return false;
-		if (field->value.kind == MP_PEERS &&
-		    peerid_name((const struct peerid *)pin_list(pin, field) + n, &text.n))
-			return false;
-		if (field->value.kind == MP_ADDRESSES &&
-		    !canonical_address((const struct multiaddr *)pin_list(pin, field) + n, &text))
+		if (field->value.kind == MP_PEERS ? !take_peer(cursor, entry)
+						  : !take_address(cursor, entry))
 			return false;
 	}
 	return true;
@@ -272,9 +279,10 @@ static PIN_INLINE bool take_value(struct cursor *cursor, const struct pin_field 
 	}
 }
 
-bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin)
+bool pin_json_decode_canonical_with(const char *text, size_t n, struct peer_ids *ids,
+				    struct pin *pin)
 {
-	struct cursor cursor = { text, text + n, pin };
+	struct cursor cursor = { text, text + n, pin, ids };
 
 	pin_reset(pin);
 	if (n > PIN_BYTES_MAX || !TAKE(&cursor, "{"))
@@ -290,4 +298,9 @@ bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin)
 	}
 	return TAKE(&cursor, "}") && cursor.p == cursor.end &&
 	       is_name(&cursor.mode, pin_mode_name(pin_mode(pin)));
+}
+
+bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin)
+{
+	return pin_json_decode_canonical_with(text, n, NULL, pin);
 }

@@ -37,7 +37,9 @@ static char *pin_json_write_put(char *to, const char *text, size_t n)
 static char *put_name(char *to, const char *name)
 {
 	*to++ = '"';
-	return PUT(stpcpy(to, name), "\"");
+	while (*name)
+		*to++ = *name++;
+	return PUT(to, "\"");
 }
 
 /* Reserves @n bytes besides the fixed parts. Returns the write position, or NULL on failure. */
@@ -231,6 +233,7 @@ size_t pin_json_document_len(const struct pin *pin, size_t line)
 {
 	size_t ret = line + 2;
 
+#pragma GCC unroll 32
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
 		if (pin_has_key(pin, field)) /* newline, indentation, blank after ":" */
 			ret += 1 + JSON_INDENT_WIDTH + 1;

@@ -152,20 +152,54 @@ static int bad(struct err *e, const char *what)
 	return err_set(e, -EBADMSG, "pin protobuf: invalid %s", what);
 }
 
-static int decode_text(const struct pb_field *field, struct pin_text *ret)
+/* Works like pb_next. Most fields of a pin have a tag of one byte, and a value or length of one
+ * byte. These need no call, and the copies for the others let the arguments stay in registers. */
+static PIN_INLINE int next_field(struct pb_reader *reader, struct pb_field *ret)
+{
+	const uint8_t *at = reader->p;
+	struct pb_reader rest;
+	struct pb_field field;
+	int more;
+
+	if (at == reader->end)
+		return 0;
+	if (reader->end - at >= 2 && (at[0] | at[1]) < 0x80 && at[0] >> 3 != 0) {
+		*ret = (struct pb_field){ .number = at[0] >> 3,
+					  .wire = at[0] & 7,
+					  .value = at[1],
+					  .p = at + 2,
+					  .n = at[1] };
+		if (ret->wire == PB_VARINT) {
+			reader->p = ret->p;
+			return 1;
+		}
+		if (ret->wire == PB_BYTES && ret->n <= (size_t)(reader->end - ret->p)) {
+			reader->p = ret->p + ret->n;
+			return 1;
+		}
+	}
+	rest = *reader;
+	field = (struct pb_field){ 0 };
+	more = pb_next(&rest, &field);
+	reader->p = rest.p;
+	*ret = field;
+	return more;
+}
+
+static PIN_INLINE int decode_text(const struct pb_field *field, struct pin_text *ret)
 {
 	*ret = (struct pin_text){ (const char *)field->p, field->n };
 	return utf8_valid(field->p, field->n) ? 0 : -EBADMSG;
 }
 
-static int decode_metadata(const struct pb_field *entry, struct pin_meta *ret)
+static PIN_INLINE int decode_metadata(const struct pb_field *entry, struct pin_meta *ret)
 {
 	struct pb_reader reader = { entry->p, entry->p + entry->n };
 	struct pb_field field;
 	int more;
 
 	*ret = (struct pin_meta){ 0 };
-	while ((more = pb_next(&reader, &field)) > 0)
+	while ((more = next_field(&reader, &field)) > 0)
 		if (field.wire == PB_BYTES && (field.number == 1 || field.number == 2) &&
 		    decode_text(&field, field.number == 1 ? &ret->key : &ret->value) < 0)
 			return -EBADMSG;
@@ -212,8 +246,8 @@ static PIN_INLINE int decode_bytes(struct pin *pin, const struct pin_field *fiel
 }
 
 /* Ignores unknown fields, and known ones of another wire type. */
-static int decode_field(struct pin *pin, bool in_options, const struct pb_field *encoded,
-			struct err *e)
+static PIN_INLINE int decode_field(struct pin *pin, bool in_options, const struct pb_field *encoded,
+				   struct err *e)
 {
 #pragma GCC unroll 32
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
@@ -229,31 +263,46 @@ static int decode_field(struct pin *pin, bool in_options, const struct pb_field 
 	return 0;
 }
 
+static int malformed(struct err *e)
+{
+	return err_set(e, -EBADMSG, "pin protobuf: truncated or malformed");
+}
+
+static int decode_options(struct pb_reader reader, struct pin *pin, struct err *e)
+{
+	struct pb_field field;
+	int more, r;
+
+	while ((more = next_field(&reader, &field)) > 0) {
+		if (field.number == OLD_METADATA)
+			field.number = METADATA;
+		r = decode_field(pin, true, &field, e);
+		if (r < 0)
+			return r;
+	}
+	return more < 0 ? malformed(e) : 0;
+}
+
 int pin_pb_decode(const uint8_t *data, size_t n, struct pin *pin, struct err *e)
 {
-	struct pb_reader whole = pb_reader_of(data, n), options = { 0 };
+	struct pb_reader reader = pb_reader_of(data, n);
 	struct pb_field field;
-	int more, r = 0;
+	int more, r;
 
 	pin_reset(pin);
 	if (n > PIN_BYTES_MAX)
 		return err_set(e, -EFBIG, "pin protobuf: larger than %u bytes", PIN_BYTES_MAX);
-	while (r == 0) {
-		const bool in_options = options.p < options.end;
-
-		more = pb_next(in_options ? &options : &whole, &field);
-		if (more < 0)
-			return err_set(e, more, "pin protobuf: truncated or malformed");
-		if (more == 0)
-			break;
-		if (in_options && field.number == OLD_METADATA)
-			field.number = METADATA;
-		if (!in_options && field.number == OPTIONS_NUMBER && field.wire == PB_BYTES)
-			options = pb_reader_of(field.p, field.n);
+	while ((more = next_field(&reader, &field)) > 0) {
+		if (field.number == OPTIONS_NUMBER && field.wire == PB_BYTES)
+			r = decode_options(pb_reader_of(field.p, field.n), pin, e);
 		else
-			r = decode_field(pin, in_options, &field, e);
+			r = decode_field(pin, false, &field, e);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0 && pin_set_metadata(pin, pin->metadata, pin->n_metadata) < 0)
+	if (more < 0)
+		return malformed(e);
+	if (pin->n_metadata > 1 && pin_set_metadata(pin, pin->metadata, pin->n_metadata) < 0)
 		return err_set(e, -ENOMEM, "out of memory");
-	return r;
+	return 0;
 }

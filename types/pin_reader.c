@@ -128,7 +128,7 @@ static int canonical_line(struct pin_reader *reader, const char *text, size_t n,
 		return 0;
 	end = memchr(text, '\n', n < PIN_BYTES_MAX ? n : PIN_BYTES_MAX);
 	len = end ? (size_t)(end - text) : 0;
-	if (!end || !pin_json_decode_canonical(text, len, &reader->pin) ||
+	if (!end || !pin_json_decode_canonical_with(text, len, &reader->peer_ids, &reader->pin) ||
 	    !cid_defined(&reader->pin.cid))
 		return 0;
 	ret = reader_take_canonical(reader, len + 1, fn, arg, e);

@@ -113,6 +113,7 @@ struct pin_reader {
 	/* private */
 	const char *target; /* the file that the user writes to, for error messages */
 	struct plain_text text;
+	struct peer_ids peer_ids;
 	struct buf partial; /* the JSON value or line whose end has not arrived yet */
 	/* True if @partial is a long JSON list whose first entries were already processed, and
 	 * removed to make room. */

@@ -1,5 +1,6 @@
 #include "tests/lib/unit.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "types/peer_texts.h"
@@ -76,4 +77,23 @@ TEST(ids_of_other_lengths_are_told_apart)
 		check(&t, &id);
 	check(&t, &none);
 	check(&t, &longest);
+}
+
+TEST(every_text_gets_its_own_peer_and_invalid_texts_get_none)
+{
+	struct peer_ids ids = { 0 };
+
+	for (unsigned i = 0; i < 5000; i++) {
+		const struct peerid id = numbered(i / 2 % (3 * PEER_TEXTS), 0);
+		char text[PEERID_TEXT_MAX];
+		const size_t n = peerid_format(&id, text);
+		struct peerid got;
+
+		assert_int_equal(0, peer_ids_parse(&ids, text, n, &got));
+		assert_true(peerid_equal(&id, &got));
+		assert_int_equal(peerid_parse(text, i % n, &got, NULL),
+				 peer_ids_parse(&ids, text, i % n, &got));
+		text[i / 2 % n] = '0';
+		assert_int_equal(-EINVAL, peer_ids_parse(&ids, text, n, &got));
+	}
 }
