@@ -18,6 +18,7 @@
 #include "store/records.h"
 #include "store/sortkey.h"
 #include "store/sums.h"
+#include "store/write_back.h"
 #include "types/cid.h"
 
 #define LOG_AREA "store"
@@ -54,7 +55,7 @@ static int fill_commit(struct filler *filler)
 
 	filler->txn = NULL;
 	memset(filler->cursors, 0, sizeof(filler->cursors)); /* the commit closes them */
-	return store_commit(txn);
+	return filler->dirty >= STORE_TXN_BYTES / 2 ? write_back_commit(txn) : store_commit(txn);
 }
 
 static int fill_cut(struct filler *filler)
@@ -174,14 +175,15 @@ static int fill_pin(struct filler *filler, uint64_t serial, const struct bulk_ro
 	MDB_val val = { sizeof(view->rec.head) + tail, NULL };
 	struct pin_row_head head = view->rec.head;
 	uint8_t *data;
-	int r = bulk_load_append(filler, TABLE_PINS, val_u64(&serial), &val, MDB_RESERVE);
+	int r;
 
-	if (r < 0)
-		return r;
 	head.kid = serial;
 	head.flags = row->flags;
 	head.changed_s = row->changed_s;
 	memcpy(&head.name, filler->plan->name_of.data + 8 * (serial - filler->plan->base), 8);
+	r = bulk_load_append(filler, TABLE_PINS, val_u64(&serial), &val, MDB_RESERVE);
+	if (r < 0)
+		return r;
 	data = val.mv_data;
 	memcpy(data, &head, sizeof(head));
 	memcpy(data + sizeof(head), view->cid, tail);

@@ -8,11 +8,18 @@
 #include "util/array.h"
 #include "util/order.h"
 
+#define RADIX_MIN 64 /* Fewer entries are sorted faster by comparisons. */
+
+/* While a run is sorted, it consists of groups. The groups are in their final order, but the
+ * entries within a group may not be. */
 struct sort_entry {
-	uint64_t prefix; /* first bytes of the key as an integer with the same order */
+	/* The first bytes of the key behind those that its whole group shares, as an integer with
+	 * the same order. */
+	uint64_t prefix;
 	uint64_t value;
 	uint32_t at; /* offset of the key in sorter.keys */
-	uint32_t len;
+	uint16_t len;
+	bool begins_group;
 };
 
 /* Precedes each key in the file. */
@@ -33,7 +40,10 @@ static uint64_t prefix_of(const uint8_t *key, size_t len)
 {
 	uint64_t v = 0;
 
-	memcpy(&v, key, len < 8 ? len : 8);
+	if (len >= sizeof(v))
+		memcpy(&v, key, sizeof(v));
+	else if (len > 0)
+		memcpy(&v, key, len);
 	return __builtin_bswap64(v);
 }
 
@@ -57,10 +67,98 @@ static int by_key(const void *a, const void *b, void *keys)
 	const uint8_t *base = keys;
 	int c;
 
-	if (left->prefix != right->prefix)
-		return left->prefix < right->prefix ? -1 : 1;
 	c = bytes_compare(base + left->at, left->len, base + right->at, right->len);
 	return c ? c : (left->value > right->value) - (left->value < right->value);
+}
+
+static bool is_sorted(const struct sort_entry *entries, size_t n, uint8_t *keys)
+{
+	for (size_t i = 1; i < n; i++)
+		if (by_key(&entries[i - 1], &entries[i], keys) > 0)
+			return false;
+	return true;
+}
+
+/* Sets the prefixes of a group. Returns the bits in which they differ. */
+static uint64_t set_prefixes(struct sort_entry *group, size_t n, const uint8_t *keys)
+{
+	size_t shared = group[0].len;
+	uint64_t differing = 0;
+
+	for (size_t i = 1; i < n; i++) {
+		if (shared > group[i].len)
+			shared = group[i].len;
+		while (shared > 0 && memcmp(keys + group[0].at, keys + group[i].at, shared) != 0)
+			shared--;
+	}
+	for (size_t i = 0; i < n; i++) {
+		group[i].prefix = prefix_of(keys + group[i].at + shared, group[i].len - shared);
+		differing |= group[i].prefix ^ group[0].prefix;
+	}
+	return differing;
+}
+
+/* Copies the entries in the order of one byte of their prefixes. The sort is stable. */
+static void sort_by_byte(const struct sort_entry *from, struct sort_entry *to, size_t n,
+			 unsigned shift)
+{
+	size_t next[256] = { 0 }, total = 0;
+
+	for (size_t i = 0; i < n; i++)
+		next[from[i].prefix >> shift & 0xff]++;
+	for (size_t i = 0; i < 256; i++) {
+		total += next[i];
+		next[i] = total - next[i];
+	}
+	for (size_t i = 0; i < n; i++)
+		to[next[from[i].prefix >> shift & 0xff]++] = from[i];
+}
+
+/* Splits a group into groups with equal prefixes, with a radix sort. @spare has room for @n
+ * entries. Returns false if all prefixes are equal. */
+static bool split_group(struct sort_entry *group, size_t n, const uint8_t *keys,
+			struct sort_entry *spare)
+{
+	const uint64_t differing = set_prefixes(group, n, keys);
+	struct sort_entry *from = group, *to = spare;
+
+	for (unsigned shift = 0; shift < 64; shift += 8) {
+		if ((differing >> shift & 0xff) == 0)
+			continue;
+		sort_by_byte(from, to, n, shift);
+		to = from;
+		from = to == group ? spare : group;
+	}
+	if (from != group)
+		memcpy(group, from, n * sizeof(*group));
+	for (size_t i = 1; i < n; i++)
+		group[i].begins_group = group[i].prefix != group[i - 1].prefix;
+	return differing != 0;
+}
+
+/* The keys of a dump are sorted already. Its names are not, and often share long beginnings. */
+static int sort_entries(struct sort_entry *entries, size_t n, uint8_t *keys)
+{
+	struct sort_entry *spare = NULL;
+
+	for (size_t first = 0; first < n;) {
+		struct sort_entry *group = &entries[first];
+		size_t count = 1;
+
+		while (first + count < n && !group[count].begins_group)
+			count++;
+		if (!is_sorted(group, count, keys)) {
+			spare = spare ? spare : malloc(n * sizeof(*spare));
+			if (!spare)
+				return -ENOMEM;
+			if (count >= RADIX_MIN && split_group(group, count, keys, spare))
+				continue;
+			qsort_r(group, count, sizeof(*group), by_key, keys);
+		}
+		first += count;
+	}
+	free(spare);
+	return 0;
 }
 
 static int write_run(struct sorter *sorter)
@@ -71,7 +169,9 @@ static int write_run(struct sorter *sorter)
 
 	if (r < 0)
 		return r;
-	qsort_r(entries, n, sizeof(*entries), by_key, sorter->keys.data);
+	r = sort_entries(entries, n, sorter->keys.data);
+	if (r < 0)
+		return r;
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		const struct sort_entry *entry = &entries[i];
 		struct sort_head head = { .value = entry->value, .len = entry->len };
@@ -88,10 +188,9 @@ static int write_run(struct sorter *sorter)
 
 int sorter_add(struct sorter *sorter, const void *key, size_t len, uint64_t value)
 {
-	struct sort_entry entry = { .prefix = prefix_of(key, len),
-				    .value = value,
+	struct sort_entry entry = { .value = value,
 				    .at = (uint32_t)sorter->keys.len,
-				    .len = (uint32_t)len };
+				    .len = (uint16_t)len };
 	int r = 0;
 
 	if (len > SORT_KEY_MAX)

@@ -334,6 +334,14 @@ static int next_by_serial(struct pinset_iter *iter, struct pin_row *ret)
 	return r;
 }
 
+/* LMDB fills a page from its end, so the next rows lie before @row, where the processor does not
+ * expect them. The addresses are in the map, which begins with two meta pages. */
+static void prefetch_next_rows(const MDB_val *row)
+{
+	for (size_t back = 64; back <= 512; back += 64)
+		__builtin_prefetch((const char *)row->mv_data - back);
+}
+
 /* Reads the row of @serial. An import assigns serials in the order of the dump, so the row is often
  * the next one, which needs no search. */
 static int row_at(struct pinset_iter *iter, uint64_t serial, struct pin_row *ret)
@@ -348,6 +356,8 @@ static int row_at(struct pinset_iter *iter, uint64_t serial, struct pin_row *ret
 		key = val_u64(&serial);
 		r = cursor_move(iter->rows, &key, &val, MDB_SET);
 	}
+	if (r == 0 && serial == iter->row + 1)
+		prefetch_next_rows(&val);
 	if (r == 0)
 		r = row_parse(iter->txn, serial, &val, &iter->sums, ret);
 	iter->row = r == 0 ? serial : 0;

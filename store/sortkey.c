@@ -19,29 +19,34 @@ static uint64_t shift_groups(uint64_t group)
 	return ((group & ~tops) + 6 * ones) ^ (group & tops);
 }
 
+/* Writes the shifted groups of five bytes, but only the bits of @mask. @out may be @data. */
+static inline void shift_five(const uint8_t *data, uint8_t *out, uint64_t mask)
+{
+	uint64_t groups;
+	uint32_t first;
+
+	memcpy(&first, data, sizeof(first));
+	groups = shift_groups((uint64_t)__builtin_bswap32(first) << 8 | data[4]) & mask;
+	first = __builtin_bswap32((uint32_t)(groups >> 8));
+	memcpy(out, &first, sizeof(first));
+	out[4] = (uint8_t)groups;
+}
+
 /* Writes the shifted groups of @n bytes, up to SORTKEY_PLAIN_MAX; returns the full length. */
 static size_t sortkey_encode(const uint8_t *data, size_t n, uint8_t out[SORTKEY_PLAIN_MAX + 5])
 {
 	static const uint8_t tail_bytes[5] = { 0, 2, 3, 4, 5 }, tail_groups[5] = { 0, 2, 4, 5, 7 };
+	uint8_t tail[5] = { 0 };
 	size_t written = 0;
 
-	for (; n > 0 && written <= SORTKEY_PLAIN_MAX; written += 5) {
-		size_t group_len = n < 5 ? n : 5;
-		uint64_t group = 0;
-
-		for (size_t i = 0; i < 5; i++)
-			group = group << 8 | (i < group_len ? data[i] : 0);
-		group = shift_groups(group);
-		if (group_len < 5) /* padding groups that the text does not have */
-			group &= ~0ULL << (40 - 5 * tail_groups[group_len]);
-		for (size_t i = 0; i < 5; i++)
-			out[written + i] = (uint8_t)(group >> (32 - 8 * i));
-		data += group_len;
-		n -= group_len;
-		if (group_len < 5)
-			return written + tail_bytes[group_len];
-	}
-	return written;
+	for (; n >= 5 && written <= SORTKEY_PLAIN_MAX; written += 5, data += 5, n -= 5)
+		shift_five(data, out + written, ~0ULL);
+	if (n == 0 || written > SORTKEY_PLAIN_MAX)
+		return written;
+	memcpy(tail, data, n);
+	/* The mask clears the padding groups, which the text does not have. */
+	shift_five(tail, out + written, ~0ULL << (40 - 5 * tail_groups[n]));
+	return written + tail_bytes[n];
 }
 
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret)
