@@ -6,7 +6,7 @@
 #define CID_BYTES 36
 
 /* SplitMix64: one step of the sequence per number. */
-static uint64_t mix(uint64_t x)
+uint64_t bench_mix(uint64_t x)
 {
 	x += 0x9e3779b97f4a7c15;
 	x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
@@ -22,7 +22,7 @@ void bench_cid(uint64_t n, char out[BENCH_CID_LEN + 1])
 	char *p = out;
 
 	for (size_t i = 0; i < 4; i++) {
-		uint64_t word = mix(4 * n + i);
+		uint64_t word = bench_mix(4 * n + i);
 
 		memcpy(bytes + 4 + 8 * i, &word, sizeof(word));
 	}

@@ -7,3 +7,6 @@
 
 /* The CIDv1 (raw, SHA-256) number @n, with a final 0. Any thread. */
 void bench_cid(uint64_t n, char out[BENCH_CID_LEN + 1]);
+
+/* Returns a number that looks random, and depends only on @x. */
+uint64_t bench_mix(uint64_t x);
