@@ -143,10 +143,10 @@ own_row() {
 
 own_rows_run() {
 	local row label host_count kind=pinfs size=$scale
-	for row in change-file change-folder memory merge merge-online ${copies_rows//,/ }; do
+	for row in change-file change-folder memory merge merge-online near-limit ${copies_rows//,/ }; do
 		row_is_chosen "$row" || continue
 		host_count=1
-		[[ $row == change-* || $row == memory ]] || host_count=2
+		[[ $row == change-* || $row == near-limit || $row == memory ]] || host_count=2
 		for label in "${builds[@]}"; do
 			say "$row, $label"
 			turn_run $((300 + $(scaled 3600))) "$host_count" own_row "$row"
