@@ -43,6 +43,8 @@ static const struct conf_key stateless_keys[] = {
 	      priority_pin_max_retries, .range = &conf_positive, .def = "5"),
 	FIELD("scrub_interval", CONF_DURATION, CONF_OPTIONAL, tracker_config, scrub_interval_ms,
 	      .range = &conf_not_negative, .def = "\"720h0m0s\""),
+	FIELD("scrub_bytes_per_second", CONF_INT64, CONF_OPTIONAL, tracker_config,
+	      scrub_bytes_per_second, .range = &conf_not_negative, .def = "0"),
 	NO_MORE_KEYS,
 };
 

@@ -16,13 +16,6 @@
 #define LOCAL_REQUESTS_MAX 8
 /* All walks of a client together have this many requests for other nodes. But each can have one. */
 #define REMOTE_REQUESTS_MAX 128
-/* After this many blocks in a row were given up, a check fetches nothing for a while. So it ends
- * soon if the other copies are unreachable. */
-#define FAILURES_MAX 8
-#define FAILURES_PAUSE_MS 60000
-/* Any other walk asks for each block, however many are lost. So after giving one up, it asks for
- * many at once, and with only this much patience, until one arrives. */
-#define SEARCH_PATIENCE_MS 3000
 /* A fetch asks for so many small blocks with one request. If that fails, each gets a request of its
  * own.
  */
@@ -30,21 +23,6 @@
 #define BATCH_MAX 64
 #define BATCHED_BYTES_MAX ((uint64_t)64 << 10) /* Larger blocks gain nothing. */
 #define REPORT_MS 500                          /* pin/add reports its progress equally often. */
-
-/* Returns whether it is enough to know that Kubo has the block. */
-static bool needs_no_bytes(const struct step *step)
-{
-	return step->owner->opt.purpose == KUBO_WALK_FIND && !step->block->is_of_base &&
-	       (step->block->is_leaf || step->owner->opt.is_direct);
-}
-
-static bool may_have_links(const struct step *step)
-{
-	struct cid cid;
-
-	walk_block_cid(step->block, &cid);
-	return !step->block->is_leaf && !step->owner->opt.is_direct && cid_codec(&cid) != CODEC_RAW;
-}
 
 /* The first failure ends all requests. @e can be NULL. */
 static void fail(struct walk_call *call, int status, const struct err *e)
@@ -131,6 +109,8 @@ static void give_up(struct step *step, int status, const struct err *e)
 		end_without_links(step);
 		return;
 	}
+	if (is_damage)
+		kubo_walk_doubt_entries(step);
 	if ((is_damage || is_expected) && kubo_walk_note_bad(step, status) < 0)
 		fail(call, -ENOMEM, NULL);
 	if (call->opt.purpose != KUBO_WALK_CHECK && (!is_expected || is_root(step)))
@@ -284,7 +264,11 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 	if (is_check(call) && step->was_lost && !step->block->is_of_base) {
 		call->result.n_healed++;
 		walk_mark(&call->walk, step->block, false);
+		kubo_walk_doubt_entries(step);
 	}
+	if (is_check(call) && has_bytes && !step->block->is_of_base &&
+	    (!call->opt.is_direct || dag_links_count(cid_codec(&cid), data, n) == 0))
+		step->block->hashed_ns = call->began_ns;
 	if (call->opt.sink && dag_links_count(cid_codec(&cid), data, n) >= 0) {
 		pass_block(step, data, n, NULL);
 	} else if (call->opt.sink) {
@@ -302,43 +286,6 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 
 /* ---- requests ---- */
 
-static bool may_fetch(const struct step *step)
-{
-	const struct walk_call *call = step->owner;
-
-	return call->opt.patience_ms > 0 && !is_hole(step) &&
-	       (call->n_failures < FAILURES_MAX || !is_check(call) ||
-		clock_mono_ms() >= call->failed_ms + FAILURES_PAUSE_MS);
-}
-
-static bool is_searching(const struct walk_call *call)
-{
-	return !is_check(call) && call->n_failures > 0;
-}
-
-/* Returns how long a step may still wait for other nodes. */
-static int64_t patience_left(const struct step *step)
-{
-	const struct walk_call *call = step->owner;
-	const int64_t active_ms = call->opt.sink ? call->opt.sink->active_ms : call->arrived_ms;
-	const int64_t since_ms = step->first_ms > active_ms ? step->first_ms : active_ms;
-	const bool hurries = is_searching(call) && call->opt.patience_ms > SEARCH_PATIENCE_MS;
-
-	return (hurries ? SEARCH_PATIENCE_MS : call->opt.patience_ms) -
-	       (clock_mono_ms() - since_ms);
-}
-
-static void note_arrival(struct step *step)
-{
-	struct walk_call *call = step->owner;
-
-	call->arrived_ms = clock_mono_ms();
-	call->n_failures = 0;
-	call->progress.fetched++;
-	window_note_arrival(&call->window, step->block->size, call->arrived_ms - step->last_ms);
-	step->was_lost = true;
-}
-
 static void take_failure(struct step *step, int status, const struct err *e)
 {
 	struct walk_call *call = step->owner;
@@ -350,7 +297,8 @@ static void take_failure(struct step *step, int status, const struct err *e)
 		window_note_timeout(&call->window);
 	if (is_remote && is_hole(step)) {
 		give_up(step, -ENOENT, NULL);
-	} else if ((is_late && patience_left(step) > 0) || (is_absent && may_fetch(step))) {
+	} else if ((is_late && kubo_walk_patience_left(step) > 0) ||
+		   (is_absent && kubo_walk_may_fetch(step))) {
 		queue_step(step, SOURCE_REMOTE);
 	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base ||
 		   (call->opt.sink && (status == -EFBIG || status == -EREMOTEIO))) {
@@ -381,7 +329,7 @@ static void on_answer(void *arg, int status, struct buf *data, const struct err 
 		return;
 	}
 	if (status == 0 && step->source == SOURCE_REMOTE)
-		note_arrival(step);
+		kubo_walk_note_arrival(step);
 	if (status < 0)
 		take_failure(step, status, e);
 	else if (needs_no_bytes(step))
@@ -433,7 +381,7 @@ static void request_remote(struct step *step)
 	int64_t left_ms;
 	struct cid cid;
 
-	if (!may_fetch(step)) {
+	if (!kubo_walk_may_fetch(step)) {
 		give_up(step, -ENOENT, NULL);
 		return;
 	}
@@ -443,7 +391,7 @@ static void request_remote(struct step *step)
 	walk_block_cid(step->block, &cid);
 	if (is_check(call) && !call->opt.expects_holes)
 		kubo_damage_add(&cid, KUBO_DAMAGE_MISSING, NULL);
-	left_ms = patience_left(step) > 0 ? patience_left(step) : 1;
+	left_ms = kubo_walk_patience_left(step) > 0 ? kubo_walk_patience_left(step) : 1;
 	request_block(step, false, timeout_ms < left_ms ? timeout_ms : left_ms);
 }
 
@@ -465,7 +413,7 @@ static void on_batch(void *arg, int status, const struct err *e)
 		if (step->request != request || !end_request(step))
 			continue;
 		if (status == 0)
-			note_arrival(step);
+			kubo_walk_note_arrival(step);
 		if (status < 0)
 			queue_step(step, SOURCE_REMOTE);
 		else if (needs_no_bytes(step))
@@ -521,8 +469,9 @@ static void start_requests(struct walk_call *call)
 	while (call->n_local < LOCAL_REQUESTS_MAX && (step = first_queued(call, SOURCE_LOCAL)))
 		request_block(step, true, kubo->cfg.ipfs_request_timeout_ms);
 	while ((step = first_queued(call, SOURCE_REMOTE)) &&
-	       (call->n_remote == 0 || (kubo->n_remote_requests < REMOTE_REQUESTS_MAX &&
-					(!window_is_full(&call->window) || is_searching(call)))))
+	       (call->n_remote == 0 ||
+		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX &&
+		 (!window_is_full(&call->window) || kubo_walk_is_searching(call)))))
 		if (!request_batch(call))
 			request_remote(step);
 }
@@ -533,8 +482,55 @@ static enum source source_after_files(const struct step *step)
 {
 	const struct walk_call *call = step->owner;
 
-	return step->block->is_of_base || is_check(call) || !may_fetch(step) ? SOURCE_LOCAL
-									     : SOURCE_REMOTE;
+	return step->block->is_of_base || is_check(call) || !kubo_walk_may_fetch(step)
+		   ? SOURCE_LOCAL
+		   : SOURCE_REMOTE;
+}
+
+/* Returns where a block is looked for next, unless the memory has it. */
+static enum source first_source(const struct step *step)
+{
+	return step->owner->opt.repository || step->lookup == LOOKUP_DUE ? SOURCE_FILE
+									 : source_after_files(step);
+}
+
+/* ---- entries of the memory ---- */
+
+static void on_cover_listed(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
+{
+	struct step *step = arg;
+	struct walk_call *call = step->owner;
+
+	if (end_request(step)) {
+		kubo_walk_note_cover(step, status == 0 && kind == KUBO_RECURSIVE);
+		queue_step(step, SOURCE_MEMORY);
+	}
+	call->asked_at = 0;
+	advance(call);
+}
+
+/* Most entries share a cover, so the walk asks about one at a time. */
+static void use_entries(struct walk_call *call)
+{
+	struct step *step;
+	struct cid root;
+
+	while (call->asked_at == 0 && (step = first_queued(call, SOURCE_MEMORY))) {
+		const enum entry_use use = kubo_walk_judge_entry(step, &root);
+
+		if (use == ENTRY_COUNTS) {
+			kubo_walk_use_entry(step);
+			end_without_links(step);
+		} else if (use == ENTRY_IS_USELESS) {
+			step->lookup = LOOKUP_REJECTED;
+			queue_step(step, first_source(step));
+		} else {
+			call->asked_at = subtrees_moment(call->opt.memory.subtrees);
+			note_request(step,
+				     kubo_pin_ls_one(call->group.call.kubo, &root, KUBO_RECURSIVE,
+						     on_cover_listed, step, &step->request));
+		}
+	}
 }
 
 /* ---- files ---- */
@@ -550,6 +546,8 @@ static void on_job_done(uv_work_t *work, int cancelled)
 	list_each_entry_safe (struct step, step, &job->steps, link) {
 		if (call->status < 0)
 			free_step(step);
+		else if (step->lookup == LOOKUP_FOUND)
+			queue_step(step, SOURCE_MEMORY);
 		else if (step->status == 0)
 			take_block(step, step->data != NULL, step->data, step->n);
 		else if (step->status == -EIO || call->opt.reads_only_files)
@@ -580,6 +578,8 @@ static void start_job(struct walk_call *call, struct job *job)
 		list_del(&step->link);
 		list_add_tail(&job->steps, &step->link);
 	}
+	job->entries = call->entries;
+	buf_init(&call->entries, 0);
 	job->is_running = true;
 	kubo->n_jobs++;
 	uv_queue_work(kubo->loop, &job->work, kubo_walk_run_job, on_job_done);
@@ -624,7 +624,9 @@ static void take_steps(struct walk_call *call)
 		step->block = block;
 		list_init(&step->link);
 		call->n_steps++;
-		queue_step(step, call->opt.repository ? SOURCE_FILE : source_after_files(step));
+		if (call->opt.memory.subtrees && !block->is_of_base)
+			step->lookup = LOOKUP_DUE;
+		queue_step(step, first_source(step));
 	}
 }
 
@@ -637,6 +639,7 @@ static void start_work(struct walk_call *call)
 	do {
 		take_steps(call);
 		n_steps = call->n_steps;
+		use_entries(call);
 		start_requests(call);
 	} while (call->n_steps < n_steps);
 	for (struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++)
@@ -652,6 +655,8 @@ static void free_call(struct walk_call *call)
 			free_step(step);
 	assert(call->n_steps == 0);
 	walk_deinit(&call->walk);
+	buf_deinit(&call->entries);
+	buf_deinit(&call->postponed);
 	block_marks_deinit(&call->holes);
 	kubo_walk_result_deinit(&call->result);
 	kubo_group_end(&call->group);
@@ -697,7 +702,11 @@ static void advance(struct walk_call *call)
 	else
 		start_work(call);
 	report_progress(call);
-	if (!is_busy(call) && (call->status < 0 || call->n_steps == 0))
+	if (is_busy(call) || (call->status == 0 && call->n_steps > 0))
+		return;
+	if (kubo_walk_has_last_entries(call))
+		start_job(call, &call->jobs[0]);
+	else
 		finish(call);
 }
 
@@ -746,6 +755,7 @@ int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_
 		free_call(call);
 		return -ENOMEM;
 	}
+	kubo_walk_begin_memory(call);
 	start_work(call);
 	end_later(call);
 	if (ret_call)

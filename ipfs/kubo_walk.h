@@ -2,6 +2,8 @@
  * Walks a tree in Kubo (walk.h), as one call that consists of many. The same walk fetches, checks,
  * scrubs, heals and copies. Use it on the loop's thread, like the calls of kubo.h.
  *
+ * A walk with a memory (subtrees.h) skips the subtrees that other walks have verified.
+ *
  * Each block comes from the first of these that has it:
  *   1. its file, if pinfs can read the repository. Threads of libuv's pool read and hash the files.
  *      A damaged file is moved away if pinfs has created the repository (kubo_disk.h);
@@ -62,9 +64,20 @@ struct kubo_walk_sink {
 	struct err refusal;
 };
 
+/* How a fetch or a check uses the memory of verified subtrees. The times are Unix times. */
+struct kubo_walk_memory {
+	struct subtrees *subtrees; /* It must outlive the walk, and may be NULL. */
+	int64_t since_ns;          /* Older entries are not used. */
+	/* Entries from this time on need no cover, because the pin of the root has protected them.
+	 * With 0, all need one. */
+	int64_t pinned_ns;
+	uint64_t cover; /* A check gives this cover, or 0, to the entries that it makes or uses. */
+};
+
 struct kubo_walk_options {
 	enum kubo_walk_purpose purpose;
 	struct walk_options tree;
+	struct kubo_walk_memory memory;
 	bool is_direct;                /* Only the root counts. */
 	const struct path *repository; /* NULL if pinfs cannot read Kubo's files */
 	/* The folder of the known leaves (known_leaves.h), which must outlive the walk, or NULL. */
@@ -101,6 +114,8 @@ struct kubo_walk_result {
 	struct kubo_bad_block *listed; /* the first of the bad blocks, once for each path */
 	size_t n_listed;
 	bool lacks_paths; /* see struct walk */
+	bool has_used_entries;
+	int64_t hashed_ns; /* the time of the oldest of those entries, or the start of the walk */
 	/* If @has_marks is set, a check has reached its end with healed or bad blocks. The tree can
 	 * then be the base of another walk, with these @marks. */
 	bool has_marks;
@@ -112,10 +127,10 @@ struct kubo_walk_result {
 typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
 			       const struct err *e);
 
-/* Starts a walk, which stores no pointer to the options, except for the sink and the data folder.
- * Kubo decodes the blocks that pinfs cannot. If that fails too, the walk ends with an error, but
- * the block is not bad. It ends with -ESTALE if a block of the base is wrong or missing, since
- * nothing may be skipped then. Returns 0 or -ENOMEM. */
+/* Starts a walk, which stores no pointer to the options, except for the sink, the memory and the
+ * data folder. Kubo decodes the blocks that pinfs cannot. If that fails too, the walk ends with an
+ * error, but the block is not bad. It ends with -ESTALE if a block of the base is wrong or missing,
+ * since nothing may be skipped then. Returns 0 or -ENOMEM. */
 int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
 	      void *arg, struct kubo_call **ret_call);
 
@@ -137,6 +152,7 @@ void kubo_walk_pause(struct kubo_call *call, bool pauses);
 /* What a running walk is doing. */
 struct kubo_walk_state {
 	uint64_t bytes;    /* see kubo_walk_result.bytes */
+	int64_t hashed_ns; /* see kubo_walk_result.hashed_ns */
 	int64_t active_ms; /* the monotonic time at which it was last busy, which can be now */
 	bool is_fetching;  /* It waits for other nodes. */
 	int64_t waited_ms; /* for how long they have sent nothing */

@@ -61,10 +61,16 @@ void kubo_walk_run_job(uv_work_t *work)
 	struct step *readers[JOB_BLOCKS];
 	size_t n = 0;
 
+	kubo_walk_store_entries(job);
 	list_each_entry (struct step, step, &job->steps, link) {
 		struct cid *cid = &files[n].cid;
 
 		walk_block_cid(step->block, cid);
+		if (step->lookup == LOOKUP_DUE)
+			kubo_walk_look_up(step, cid);
+		step->status = -ENOENT;
+		if (step->lookup == LOOKUP_FOUND || !call->opt.repository)
+			continue;
 		if (has_found_leaf(step, cid)) {
 			step->status = 0;
 			step->n = step->block->size;

@@ -3,6 +3,7 @@
 
 #include "ipfs/kubo_call.h"
 #include "ipfs/kubo_walk.h"
+#include "ipfs/subtrees.h"
 #include "ipfs/window.h"
 
 /* All walks of a client together have this many jobs in libuv's pool, which others need too. */
@@ -11,10 +12,19 @@
 
 /* Where a block is looked for. */
 enum source {
-	SOURCE_FILE,
+	SOURCE_FILE,   /* A job looks for its entry in the memory, and then for its file. */
+	SOURCE_MEMORY, /* It has an entry, whose cover Kubo may have to confirm. */
 	SOURCE_LOCAL,
 	SOURCE_REMOTE,
 	SOURCE_NR
+};
+
+/* What the memory of verified subtrees has said about a block. */
+enum lookup {
+	LOOKUP_NO_ENTRY,
+	LOOKUP_DUE,
+	LOOKUP_FOUND,
+	LOOKUP_REJECTED, /* The block has an entry that this walk cannot use. */
 };
 
 /* A block that was taken from the walk. */
@@ -28,16 +38,19 @@ struct step {
 	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
 	bool was_lost;             /* Kubo's block was damaged or missing during this step. */
 	bool was_leaf;             /* The unreadable block is known to have had no links. */
+	enum lookup lookup;
+	struct subtree_entry entry;
 	/* The result of a job. @data is NULL if the job has only found the file. */
 	int status;
 	uint8_t *data;
 	size_t n;
 };
 
-/* Steps whose files a thread reads. It uses nothing else but the options of the walk. */
+/* Steps whose files a thread reads. It uses only the options and the epoch of the walk. */
 struct job {
 	uv_work_t work;
 	struct list steps;
+	struct buf entries; /* struct subtree_entry, which the job stores first */
 	bool is_running;
 	struct walk_call *owner;
 };
@@ -55,6 +68,15 @@ struct walk_call {
 	struct job jobs[JOBS_MAX];
 	bool is_paused;
 	bool has_ended; /* Its callback is running, and may still use the call. */
+
+	struct subtrees_epoch epoch;
+	int64_t began_ns;
+	/* The moments (subtrees_moment) of the start, and of the running question about a cover or
+	 * 0. */
+	uint64_t began_at, asked_at;
+	/* struct subtree_entry: those for the next job, and those that wait for walk.is_verified */
+	struct buf entries, postponed;
+	bool has_lost_postponed;
 
 	struct window window;
 	int64_t arrived_ms; /* the monotonic time at which another node last sent a block */
@@ -95,6 +117,21 @@ static inline bool is_hole(const struct step *step)
 	return !is_root(step) && block_marks_get(&step->owner->holes, &step->block->key) != 0;
 }
 
+/* Returns whether it is enough to know that Kubo has the block. */
+static inline bool needs_no_bytes(const struct step *step)
+{
+	return step->owner->opt.purpose == KUBO_WALK_FIND && !step->block->is_of_base &&
+	       (step->block->is_leaf || step->owner->opt.is_direct);
+}
+
+static inline bool may_have_links(const struct step *step)
+{
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	return !step->block->is_leaf && !step->owner->opt.is_direct && cid_codec(&cid) != CODEC_RAW;
+}
+
 /* Reads the files of the steps of a job. It runs on a thread of libuv's pool. */
 void kubo_walk_run_job(uv_work_t *work);
 
@@ -104,3 +141,49 @@ int kubo_walk_note_bad(struct step *step, int status);
 
 /* Records that the blocks below that of @step are unknown, because of @status and @reason. */
 void kubo_walk_note_unchecked(struct step *step, int status, const char *reason);
+
+/* ---- kubo_walk_patience.c ---- */
+
+/* Returns whether other nodes may be asked for the block of @step. */
+bool kubo_walk_may_fetch(const struct step *step);
+
+/* Returns whether a walk that is no check has given a block up, and has got none since. */
+bool kubo_walk_is_searching(const struct walk_call *call);
+
+/* Returns how many ms a step may still wait for other nodes. */
+int64_t kubo_walk_patience_left(const struct step *step);
+
+/* Records that another node has sent the block of @step. */
+void kubo_walk_note_arrival(struct step *step);
+
+/* ---- kubo_walk_memory.c ---- */
+
+/* Connects a walk that has taken no block yet to its memory, if it has one. */
+void kubo_walk_begin_memory(struct walk_call *call);
+
+/* Returns whether a walk that has nothing else to do needs one more job to store entries. */
+bool kubo_walk_has_last_entries(struct walk_call *call);
+
+/* Stores and frees the entries of @job, on its thread. */
+void kubo_walk_store_entries(struct job *job);
+
+/* Sets step->lookup for its block @cid, on the thread of its job. */
+void kubo_walk_look_up(struct step *step, const struct cid *cid);
+
+enum entry_use {
+	ENTRY_COUNTS,
+	ENTRY_IS_USELESS,
+	ENTRY_NEEDS_PIN, /* It counts if Kubo still pins the root of its cover. */
+};
+
+/* Judges the entry that was found for @step. Sets @ret_root for ENTRY_NEEDS_PIN. */
+enum entry_use kubo_walk_judge_entry(const struct step *step, struct cid *ret_root);
+
+/* Records Kubo's answer about that root. */
+void kubo_walk_note_cover(const struct step *step, bool is_pinned);
+
+/* Records that the entry of @step takes the place of its subtree. */
+void kubo_walk_use_entry(struct step *step);
+
+/* Tells the memory that the block of @step is or was wrong or lost. */
+void kubo_walk_doubt_entries(const struct step *step);

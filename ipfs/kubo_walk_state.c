@@ -9,6 +9,7 @@ void kubo_walk_state(const struct kubo_call *any, struct kubo_walk_state *ret)
 	int64_t asked_ms = clock_mono_ms();
 
 	ret->bytes = call->result.bytes;
+	ret->hashed_ns = call->result.hashed_ns;
 	ret->active_ms = is_busy(call) ? clock_mono_ms() : call->active_ms;
 	ret->is_fetching = call->n_remote > 0 || !list_empty(&call->queued[SOURCE_REMOTE]);
 	list_each_entry (const struct step, step, &call->requested, link)

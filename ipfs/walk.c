@@ -63,6 +63,20 @@ static struct walk_block *block_new(struct walk_block *parent, const struct dag_
 	return block;
 }
 
+/* Reports a block whose whole subtree has ended, and passes its time on. A time of 0 is the oldest,
+ * so one block without a time keeps all its ancestors from being reported. */
+static void end_subtree(struct walk *walk, const struct walk_block *block)
+{
+	const int64_t hashed_ns = block->is_exposed ? 0 : block->hashed_ns;
+
+	if (block->parent && hashed_ns < block->parent->hashed_ns)
+		block->parent->hashed_ns = hashed_ns;
+	if (hashed_ns <= 0 || !walk->verified)
+		return;
+	walk->is_verified = !block->parent;
+	walk->verified(walk, block, block->is_marked);
+}
+
 /* Ends a block that is in no heap, and frees those of its ancestors that nothing else needs. */
 static void release(struct walk *walk, struct walk_block *block)
 {
@@ -72,6 +86,7 @@ static void release(struct walk *walk, struct walk_block *block)
 	while (block && --block->refs == 0) {
 		struct walk_block *parent = block->parent;
 
+		end_subtree(walk, block);
 		free(block);
 		block = parent;
 	}
@@ -342,12 +357,16 @@ static int add_to_tree(struct walk *walk, struct walk_block *parent, const struc
 	struct walk_block *block;
 	bool is_new_path;
 
-	if (resumes && index < walk->resume.indexes[parent->depth])
+	if (resumes && index < walk->resume.indexes[parent->depth]) {
+		parent->hashed_ns = 0;
 		return 0;
+	}
 	if (!walk->gives_repeats)
 		note_link(walk, &key, link->is_leaf, MARK_IN_TREE);
-	if (is_covered(marks))
+	if (is_covered(marks)) {
+		parent->hashed_ns = 0;
 		return 0;
+	}
 	is_new_path =
 	    marks & MARK_RECHECK && walk->repeats_left > 0 && note_path(walk, key, path_number);
 	if (marks & MARK_IN_TREE) {
@@ -381,6 +400,8 @@ static int end_tree_block(struct walk *walk, struct walk_block *block, struct da
 		mark_with_ancestors(walk, block);
 	for (uint32_t i = 0; r == 0 && links && (r = dag_links_next(links, &link)) == 1; i++)
 		r = add_to_tree(walk, block, &link, i);
+	if (r < 0)
+		block->hashed_ns = 0;
 	return r;
 }
 
@@ -398,6 +419,8 @@ int walk_end_block(struct walk *walk, struct walk_block *block, struct dag_links
 static struct walk_block *take_from_tree(struct walk *walk, struct walk_block *block)
 {
 	block->is_taken = true;
+	block->must_be_read =
+	    block->is_exposed || block_marks_get(&walk->marks, &block->key) & MARK_RECHECK;
 	if (walk->has_base)
 		note_link(walk, &block->key, block->is_leaf, MARK_READ);
 	return block;
@@ -532,6 +555,7 @@ int walk_init(struct walk *walk, const struct walk_options *opt)
 
 void walk_deinit(struct walk *walk)
 {
+	walk->verified = NULL;
 	list_each_entry_safe (struct walk_block, block, &walk->ready, link)
 		release(walk, block);
 	list_each_entry_safe (struct walk_block, block, &walk->base_taken, link)

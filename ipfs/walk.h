@@ -51,6 +51,11 @@ struct walk_block {
 	bool is_of_base; /* Only its links are needed. Without them, less is skipped. */
 	bool is_leaf;    /* see dag_link.is_leaf */
 	uint64_t size;   /* see dag_link.size */
+	/* It was bad or replaced, or may lead to or lie below such a block. */
+	bool must_be_read;
+	/* Before it ends a block of the tree, the caller may set the time at which that was hashed.
+	 * If it gives no links, the time applies to all below the block too. */
+	int64_t hashed_ns;
 
 	/* private */
 	struct list link;
@@ -71,13 +76,19 @@ struct walk_heap {
 	size_t n, capacity;
 };
 
-/* The fields are private, except for the first two. */
+/* The fields are private, except for the first four. */
 struct walk {
 	/* The claimed size of all that may still have to be read. */
 	uint64_t bytes_left;
 	/* A further link to a newly marked block was skipped. With the exported marks and
 	 * gives_all_paths, another walk follows it. */
 	bool lacks_paths;
+	/* If the caller sets this, it gets each block that has ended with a time, as has all below
+	 * it. The block then has the oldest of these times. With @has_repeats, links to blocks in
+	 * other parts of the tree are left out, so the report is true only if @is_verified is set
+	 * later. */
+	void (*verified)(struct walk *walk, const struct walk_block *block, bool has_repeats);
+	bool is_verified; /* The root was reported in that way. */
 
 	struct block_marks marks;     /* The links that were seen, and the marks of the base. */
 	struct block_marks new_marks; /* The marks for walk_export_marks. */

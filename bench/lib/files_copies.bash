@@ -202,6 +202,76 @@ row_scrub() {
 		"${ours[0]} <= 60 + $(median "${theirs[@]}")"
 }
 
+# ---- shared blocks ----
+
+# read_row WORK BYTES READ FACTOR: prints a row whose target is to read at most FACTOR times the distinct BYTES.
+read_row() {
+	local ratio
+	ratio=$(calc "$3 / $2")
+	table_row "$1" "distinct: $(($2 / 1000000)) MB" "$(($3 / 1000000)) MB" "$(short "$ratio")x" "≤ $4x" "$ratio <= $4"
+}
+
+measure_releases() {
+	local i bytes before seconds
+	bytes=$(scaled 100000000)
+	kubo_on 1 files mkdir /site
+	kubo_on 1 files cp "/ipfs/$(head -c "$bytes" /dev/urandom | kubo_on 1 add -Q --pin=false)" /site/large
+	for i in $(seq 30); do
+		kubo_call 1 'files/write?arg=/site/index&create=true&truncate=true' -F "file=$i"
+		kubo_call 1 'files/stat?arg=/site' | jq -r .Hash
+	done >"$scratch/cids"
+	pin_all 30
+	settle
+	before=$(second_read)
+	seconds=$(timed second_scrubs)
+	read_row "read by a scrub of 30 releases of a site, in $(short "$seconds") s" "$bytes" $(($(second_read) - before)) 1.2
+}
+
+second_has_no_queue() {
+	[ -z "$(find "$work/m2/status/by/"{pin_queued,pinning,pin_error}/ -mindepth 1 -print -quit)" ]
+}
+
+measure_queued_versions() {
+	local i bytes before
+	bytes=$(scaled 5000000)
+	mkdir "$folder/photos"
+	echo first >"$folder/photos/index"
+	pinfs_send photos
+	before=$(second_read)
+	on 1 tc qdisc add dev eth0 root tbf rate 1mbit burst 32kb latency 100ms
+	for i in $(seq 40); do
+		head -c "$bytes" /dev/urandom >"$folder/photos/$i.jpg"
+		first_stores photos
+	done
+	on 1 tc qdisc del dev eth0 root
+	pinfs_send photos
+	wait_for 600 second_has_no_queue
+	settle
+	read_row "read by a holder behind a slow link, for 40 versions" $((40 * bytes)) $(($(second_read) - before)) 4
+}
+
+first_checked() {
+	sed -n 's/^pinfs_checked_bytes_total //p' "$work/m1/health/pinfs.prom"
+}
+
+# A file of over 128 MiB is stored in several versions, so it has that size at each scale.
+measure_large_check() {
+	local bytes before
+	bytes=$((150000000 + $(scaled 500000000)))
+	head -c "$bytes" /dev/urandom >"$scratch/film"
+	before=$(first_checked)
+	cp "$scratch/film" "$folder/photos/"
+	first_stores photos
+	settle
+	read_row "checked for \`cp\` and \`sync\` of a large file" "$bytes" $(($(first_checked) - before)) 1.1
+}
+
+row_shared() {
+	measure_releases
+	measure_queued_versions
+	measure_large_check
+}
+
 # ---- a collection ----
 
 # The collection waits for a pin whose block no node has. All other pins then wait for the collection.

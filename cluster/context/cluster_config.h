@@ -87,6 +87,7 @@ struct tracker_config {
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
 	int64_t scrub_interval_ms; /* How often all copies are hashed; 0 means only on request. */
+	int64_t scrub_bytes_per_second; /* The limit of a scrub that rests; 0 means none. */
 };
 
 /* The section "allocator.balanced" of service.json. */

@@ -206,6 +206,8 @@ static void on_pin_withdrawn(void *arg, int status, const struct err *e)
 static void fail_incomplete(struct op *op, const struct err *e)
 {
 	copy_check_error(op->tracker, &op->check, e, op->error);
+	/* The pin is withdrawn, or gives way to a frame. */
+	subtrees_end_covers(&op->tracker->subtrees, &op->cid);
 	op->holes.has_findings = op->check.result.n_bad > 0;
 	op->holes.is_surveyed = op->state == OP_VERIFYING && copy_check_is_survey(&op->check) &&
 				(!op->owns_pin || partial_may_frame(op->tracker, op->folder != 0));
@@ -260,6 +262,7 @@ static void start_check(struct op *op)
 	op->check.is_direct = is_direct(op);
 	op->check.is_new_pin = op->may_have_pinned;
 	op->check.is_framed = cid_defined(&op->holes.frame) && !op->may_have_pinned;
+	op->check.has_root_pin = !op->check.is_framed;
 	op->check.progress = on_check_progress;
 	op->check.done = on_checked;
 	copy_check_start(op->tracker, &op->check);
@@ -316,6 +319,7 @@ static void pin_rm(struct op *op)
 		return;
 	}
 	op_move(op, OP_UNPINNING);
+	subtrees_end_covers(&op->tracker->subtrees, &op->cid);
 	op_reset_stall_clock(op);
 	check_started(op, kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_unpinned, op, &op->call));
 }
@@ -428,14 +432,17 @@ static void find_base(struct op *op, struct walk_base *ret)
 	store_read_end(txn);
 }
 
-/* Returns whether another version of the folder is, or is about to be, a better base than none.
- * Versions get that far together if all were stalled. */
-static bool can_get_base(struct op *op)
+/* Versions end their fetches together if all were stalled. Returns whether @op is to start again,
+ * after another version of its folder has been checked, so that shared blocks are hashed once. A
+ * fetch with holes would have to wait for these again, so it does that only to get a base. */
+static bool yields_to_other_version(struct op *op)
 {
 	struct walk_base base;
 
-	if (op->folder == 0 || cid_defined(&op->check.base.cid))
+	if (op->folder == 0)
 		return false;
+	if (cid_defined(&op->check.base.cid))
+		return op->check.result.n_bad == 0 && ops_folder_is_busy(op, true);
 	find_base(op, &base);
 	return cid_defined(&base.cid) || ops_folder_is_busy(op, true);
 }
@@ -512,7 +519,7 @@ static void on_fetched(void *arg, int status, struct kubo_walk_result *result, c
 		op->holes.has_findings =
 		    op->is_present && partial_lacks_root(&op->cid, &op->check.result);
 		fail_attempt(op, status, e);
-	} else if (can_get_base(op)) {
+	} else if (yields_to_other_version(op)) {
 		end_attempt(op, STATUS_UNDEFINED, NULL);
 	} else if (is_direct(op)) {
 		pin_add(op);
@@ -641,8 +648,10 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		return;
 	ops_note_latency(op->tracker, clock_mono_ms() - op->progress_ms);
 	op->was_listed = kind != KUBO_UNPINNED;
-	if (!op->was_listed)
+	if (!op->was_listed) {
 		op->holes.frame.len = 0;
+		subtrees_end_covers(&op->tracker->subtrees, &op->cid);
+	}
 	op->is_unpinned = !op->was_listed;
 	op->owns_pin &= op->was_listed && !op->holes.is_partial;
 	if (op->kind == OP_UNPIN && op->was_listed) {

@@ -18,11 +18,13 @@ static void note_unpinned(struct tracker *tracker, const char *path)
 	static const char prefix[] = "/ipfs/";
 	struct command_watch *watch = &tracker->watch;
 	struct cid cid;
+	bool is_known;
 
 	if (path && strncmp(path, prefix, strlen(prefix)) == 0)
 		path += strlen(prefix);
-	if (watch->n_unpinned == WATCH_CIDS_MAX || !path ||
-	    cid_parse(path, strlen(path), &cid, NULL) < 0)
+	is_known = path && cid_parse(path, strlen(path), &cid, NULL) == 0;
+	subtrees_end_covers(&tracker->subtrees, is_known ? &cid : NULL);
+	if (watch->n_unpinned == WATCH_CIDS_MAX || !is_known)
 		round_defer(tracker);
 	else
 		cid_copy(&watch->unpinned[watch->n_unpinned++], &cid);

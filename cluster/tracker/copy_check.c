@@ -48,6 +48,8 @@ int copy_check_walk(struct tracker *tracker, const struct kubo_walk_options *opt
 	struct block_marks marks = { .n = 0 };
 	int r;
 
+	with_base.memory.subtrees = &tracker->subtrees;
+	with_base.memory.since_ns = base->since_ns;
 	if (cid_defined(&base->cid) &&
 	    (!base->is_partial || read_marks(tracker, &base->cid, &marks))) {
 		with_base.tree.base = &base->cid;
@@ -152,6 +154,14 @@ static bool needs_fresh_base(const struct copy_check *check)
 	       verified_is_old(check->tracker, &check->base);
 }
 
+/* Returns whether the check has skipped subtrees whose entries have ended since. A scrub
+ * that has begun meanwhile reads the copy anyway. */
+static bool has_lost_entries(const struct copy_check *check)
+{
+	return check->has_used_entries && !verified_is_overtaken(check->tracker, check->checked) &&
+	       check->epoch != subtrees_epoch(&check->tracker->subtrees).number;
+}
+
 /* Continues after a walk that has reached its end, with or without bad blocks. */
 static void continue_check(struct copy_check *check, int status, const struct err *e)
 {
@@ -161,8 +171,11 @@ static void continue_check(struct copy_check *check, int status, const struct er
 	if (needs_root_pin(check)) {
 		pin_root(check);
 	} else if (needs_fresh_base(check)) {
-		check->base = (struct walk_base){ .is_partial = false };
+		check->base = (struct walk_base){ .since_ns = check->base.since_ns };
 		check->checked = verified_time(check->tracker, clock_now_ns());
+		kubo_walk_result_deinit(&check->result);
+		await_collection(check);
+	} else if (has_lost_entries(check)) {
 		kubo_walk_result_deinit(&check->result);
 		await_collection(check);
 	} else if (check->result.n_healed == 0 &&
@@ -188,6 +201,10 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	check->n_healed += result->n_healed;
 	check->n_unhashed += check->n_walks == 1 ? result->n_unhashed : 0;
 	check->n_oversized += result->n_oversized;
+	check->has_used_entries |= result->has_used_entries;
+	if (result->has_used_entries && result->hashed_ns < check->checked.ns &&
+	    check->checked.ns <= clock_now_ns())
+		check->checked.ns = result->hashed_ns;
 	atomic_fetch_add(&check->tracker->checked_bytes, result->bytes);
 	kubo_walk_result_deinit(&check->result);
 	check->result = *result;
@@ -225,6 +242,13 @@ static int start_walk(struct copy_check *check)
 	opt.tree.resume = &check->resume;
 	opt.tree.gives_all_paths = true;
 	opt.holes = &check->holes;
+	opt.memory = (struct kubo_walk_memory){ .subtrees = &check->tracker->subtrees,
+						.since_ns = check->base.since_ns,
+						.pinned_ns = check->pinned_ns,
+						.cover = check->cover };
+	check->has_used_entries &= check->result.has_marks;
+	if (!check->has_used_entries)
+		check->epoch = subtrees_epoch(opt.memory.subtrees).number;
 	if (check->n_walks++ == 0 && check->known_holes)
 		block_marks_copy(&check->holes, check->known_holes);
 	/* A hole that was cut from a list is no new damage. */
@@ -260,6 +284,8 @@ void copy_check_start(struct tracker *tracker, struct copy_check *check)
 {
 	check->tracker = tracker;
 	check->sync.done = on_synced;
+	if (check->has_root_pin && !check->is_direct)
+		check->cover = subtrees_begin_cover(&tracker->subtrees, check->cid);
 	check->checked =
 	    verified_time(tracker, check->checked.ns != 0 ? check->checked.ns : clock_now_ns());
 	if (check->is_new_pin)

@@ -1,7 +1,8 @@
 /*
- * Checks one copy, and heals it: syncs Kubo's disk, and then hashes the blocks that the base lacks
- * (ipfs/kubo_walk.h). If blocks had to be fetched, it syncs and hashes these again. So a check that
- * succeeds has read each of its blocks back from the disk. Attempts to pin and scrubs both use it.
+ * Checks one copy, and heals it: syncs Kubo's disk, and then hashes the blocks that neither the
+ * memory of verified subtrees nor the base has (ipfs/kubo_walk.h). If blocks had to be fetched, it
+ * syncs and hashes these again. So a check that succeeds has read each of its blocks back from the
+ * disk. Attempts to pin and scrubs both use it.
  *
  * If the copy has a frame, and a hole is filled, the check pins the root and begins again.
  *
@@ -34,6 +35,8 @@ struct copy_check {
 	 * NULL. */
 	const struct block_marks *known_holes;
 	struct block_marks holes;
+	bool has_root_pin; /* Kubo pins the root, so the copy covers what the check verifies. */
+	int64_t pinned_ns; /* see kubo_walk_memory */
 	struct walk_base base;
 	struct walk_position resume;
 	kubo_progress progress; /* It gets this struct as its argument, and may be NULL. */
@@ -58,6 +61,8 @@ struct copy_check {
 	struct tracker *tracker;
 	struct sync_waiter sync;
 	unsigned n_walks;
+	uint64_t cover, epoch; /* see ipfs/subtrees.h */
+	bool has_used_entries;
 	bool has_ended_well; /* The last walk has reached its end, and has healed nothing. */
 	bool is_cancelled;
 	uint64_t n_fetched;
@@ -102,7 +107,7 @@ void copy_check_error(const struct tracker *tracker, const struct copy_check *ch
 struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
 						 const struct cid *cid);
 
-/* Works like kubo_walk, but against @base. */
+/* Works like kubo_walk, but skips what the memory or @base has. */
 int copy_check_walk(struct tracker *tracker, const struct kubo_walk_options *opt,
 		    const struct walk_base *base, kubo_walk_done done, void *arg,
 		    struct kubo_call **ret_call);

@@ -212,6 +212,7 @@ void recheck_report(struct tracker *tracker, const struct cid *cid, const char *
 {
 	struct outcome *outcome = outcome_new(tracker, cid);
 
+	subtrees_forget(&tracker->subtrees);
 	if (!outcome)
 		return; /* The next read or scrub finds the damage again. */
 	snprintf(outcome->error, sizeof(outcome->error), "%s", error);
@@ -296,6 +297,29 @@ static bool would_refill(const struct tracker *tracker, const struct store_txn *
 	       (partial_read(txn, &pin->cid, &copy) ? !copy.was_whole : record->checked_ns == 0);
 }
 
+/* Returns the time since which the pin of a copy that counts is known to protect its blocks, or 0.
+ * If the copy was hashed, any time will do: a block with an older entry was hashed again for it. */
+static int64_t pinned_since(const struct store_txn *txn, const struct recheck *recheck)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	if (recheck->record.checked_ns != 0)
+		return 1;
+	if (pinset_find(txn, &recheck->cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
+	    !status_was_pinned(&status))
+		return 0;
+	return status.since_ns;
+}
+
+/* The memory has all that was hashed since the start of the scrub, so a base would only add reads.
+ */
+static bool needs_no_base(const struct tracker *tracker, const struct recheck *recheck)
+{
+	return recheck == &tracker->scrub.recheck && !recheck->record.is_doubted &&
+	       !subtrees_have_failed(&tracker->subtrees);
+}
+
 void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struct recheck *recheck,
 		     const struct pin *pin, int64_t since_ns)
 {
@@ -308,7 +332,12 @@ void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struc
 					      .is_scrub = true,
 					      .done = on_checked };
 	recheck->check.is_local = would_refill(tracker, txn, pin, &recheck->record);
-	verified_find_base(tracker, txn, pin, NULL, since_ns, &recheck->check.base);
+	recheck->check.has_root_pin = !recheck->record.is_doubted;
+	recheck->check.pinned_ns = recheck->record.is_doubted ? 0 : pinned_since(txn, recheck);
+	if (needs_no_base(tracker, recheck))
+		recheck->check.base.since_ns = since_ns;
+	else
+		verified_find_base(tracker, txn, pin, NULL, since_ns, &recheck->check.base);
 }
 
 /* Sets tracker->pin to the pin of the record at @place. The record @before it is the likeliest
@@ -370,6 +399,7 @@ void recheck_prepare_leftover(struct tracker *tracker, const struct store_txn *t
 	checks_get(txn, cid, &recheck->record);
 	prepare_survey(tracker, txn, recheck);
 	recheck->check.expects_holes = true;
+	recheck->check.base.since_ns = clock_now_ns(); /* Any subtree may have the new hole. */
 }
 
 bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)
@@ -512,7 +542,8 @@ static void on_requested_done(struct recheck *recheck, enum recheck_result resul
 	}
 }
 
-/* Returns a request whose result will satisfy @since_ns, or NULL if there is no room for one. */
+/* Returns a request whose result will satisfy @since_ns, or NULL if there is no room for one. A
+ * check that has begun may skip all that was hashed since the time of its own request. */
 static struct check_request *find_or_add_request(struct tracker *tracker, const struct cid *cid,
 						 int64_t since_ns)
 {
@@ -522,8 +553,7 @@ static struct check_request *find_or_add_request(struct tracker *tracker, const 
 	list_each_entry (struct check_request, other, &rechecks->requests, link) {
 		const bool has_begun = &other->link == rechecks->requests.next;
 
-		if (!cid_equal(&other->cid, cid) ||
-		    (has_begun && rechecks->requested.check.checked.ns < since_ns))
+		if (!cid_equal(&other->cid, cid) || (has_begun && other->since_ns < since_ns))
 			continue;
 		other->since_ns = other->since_ns > since_ns ? other->since_ns : since_ns;
 		return other;

@@ -60,7 +60,7 @@ struct tracker_rechecks {
 /* Initializes the empty lists. */
 void recheck_init(struct tracker *tracker);
 
-/* Prepares the check of @pin against a base that was checked at the Unix time @since_ns or later.
+/* Prepares the check of @pin, which skips only what was hashed at the Unix time @since_ns or later.
  * The owner can then adapt recheck->check. Only the CID and the depth of @pin must be set. */
 void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struct recheck *recheck,
 		     const struct pin *pin, int64_t since_ns);

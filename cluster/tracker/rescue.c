@@ -109,6 +109,7 @@ static void restore_pin(struct rescue_case *lost)
 	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
 	int r;
 
+	subtrees_end_covers(&lost->rescue->tracker->subtrees, &lost->cid);
 	if (lost->is_direct)
 		r = kubo_pin_add(kubo, &lost->cid, PIN_DEPTH_DIRECT, true, NULL, NULL, on_pinned,
 				 lost, &lost->call);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
-#include "store/history.h"
 #include "store/pinset_check.h"
 #include "types/hash.h"
 #include "util/clock.h"
@@ -14,8 +13,10 @@
 #define LOG_AREA "tracker"
 #include "util/log.h"
 
-#define TURN_MS 100   /* The scrub works for this time before it rests. */
-#define REST_FACTOR 4 /* It rests this many times as long as it has worked. */
+#define TURN_MS 100               /* The scrub works for this time before it rests. */
+#define REST_FACTOR 4             /* It rests this many times as long as it has worked. */
+#define FAST_BYTES_PER_MS 1000000 /* A fast machine hashes this much. */
+#define PACED_REST_MS 1000        /* A rest for scrub_bytes_per_second is reviewed this often. */
 #define SAVE_MS timer_ms("scrub_save", 60000)
 #define UNSAVED_MS 60000  /* A check whose result was not stored is repeated after this time. */
 #define ROWS_AT_ONCE 1000 /* The pins that one search passes, so that other work can run. */
@@ -187,7 +188,8 @@ static void note_position(struct tracker *tracker)
 	scrub->pin_bytes = check->bytes + walk.bytes;
 	if (walk.has_position && check->n_healed == 0) {
 		hash_cid(check->cid, scrub->state.cid_hash);
-		scrub->state.pin_began_ns = check->checked.ns;
+		scrub->state.pin_began_ns =
+		    walk.hashed_ns < check->checked.ns ? walk.hashed_ns : check->checked.ns;
 		scrub->state.depth = walk.position.n;
 		memcpy(scrub->state.indexes, walk.position.indexes,
 		       walk.position.n * sizeof(*walk.position.indexes));
@@ -244,42 +246,6 @@ static bool is_done(const struct tracker *tracker, const struct check_record *re
 	return verified_since(record, tracker->scrub.state.began_ns);
 }
 
-/* Reading a whole folder can take longer than a version of a busy folder stays pinned. So this
- * function replaces the version in tracker->pin by the one that stays longest. A present version is
- * assumed to stay for a day. */
-static void choose_lasting(struct tracker *tracker, const struct store_txn *txn)
-{
-	struct history history = { .n = 0 };
-	struct pin *pin = &tracker->pin;
-	int64_t longest_s = INT64_MIN;
-	struct pin_row row, best;
-
-	pinset_find(txn, &pin->cid, &best);
-	if (history_read_name(txn, pin->name.p, pin->name.n, &history) < 0)
-		history.n = 0;
-	for (size_t i = 0; i < history.n; i++) {
-		const struct history_entry *entry = &history.entries[i];
-		struct check_record record;
-		uint8_t hash[16];
-		int64_t until_s;
-
-		if (!entry->made || entry->copy != HISTORY_COMPLETE ||
-		    pinset_row(txn, entry->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0)
-			continue;
-		checks_get(txn, &pin->cid, &record);
-		hash_cid(&pin->cid, hash);
-		until_s = pin->expire_at == PIN_TIME_UNSET ? clock_now_s() + DAY_S : pin->expire_at;
-		if (memcmp(hash, tracker->scrub.state.cid_hash, sizeof(hash)) == 0)
-			until_s = INT64_MAX; /* Its check has begun. */
-		if (until_s > longest_s && !record.is_doubted && !is_done(tracker, &record)) {
-			longest_s = until_s;
-			best = row;
-		}
-	}
-	pinset_decode(&best, pin, NULL);
-	history_deinit(&history);
-}
-
 /* Returns whether an attempt is checking the pin @serial, and it or its base is older than the
  * scrub. The copy does not count yet, but the attempt does not read its blocks again. */
 static bool has_earlier_check(const struct tracker *tracker, uint64_t serial)
@@ -299,7 +265,6 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 	struct check_record record;
 	struct status_row status;
 	struct pin_row row;
-	struct cid cid;
 
 	if (has_earlier_check(tracker, serial))
 		return SEARCH_WAITS;
@@ -315,16 +280,7 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 		return SEARCH_WAITS;
 	if (status.status != STATUS_PINNED && !pin_state_is_handover(&status))
 		return SEARCH_GOES_ON;
-	cid_copy(&cid, &pin->cid);
 	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
-	if (verified_is_version(pin) && pin->name.n > 0 && !scrub->avoids_substitutes &&
-	    !cid_defined(&scrub->recheck.check.base.cid)) {
-		choose_lasting(tracker, txn);
-		recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
-	}
-	scrub->is_substitute = !cid_equal(&cid, &pin->cid);
-	if (scrub->is_substitute)
-		scrub->passed = scrub->place; /* The pin itself is considered again. */
 	return SEARCH_FOUND;
 }
 
@@ -447,6 +403,17 @@ static void end_stage(struct tracker *tracker)
 
 static void on_timer(uv_timer_t *timer);
 
+/* Returns the length of a turn. With a limit, a turn reads about the bytes of one second at most.
+ */
+static uint64_t turn_length_ms(const struct tracker *tracker)
+{
+	const int64_t limit = tracker->opt.config->scrub_bytes_per_second;
+
+	return limit > 0 && limit / FAST_BYTES_PER_MS < TURN_MS
+		   ? (uint64_t)(limit / FAST_BYTES_PER_MS) + 1
+		   : TURN_MS;
+}
+
 /* Starts the next check, unless one is running or the scrub has to wait. */
 static void work(struct tracker *tracker)
 {
@@ -479,25 +446,53 @@ static void work(struct tracker *tracker)
 		uv_timer_start(&scrub->timer, on_timer, 1, 0);
 	} else if (!uv_is_active((uv_handle_t *)&scrub->timer) && !scrub->state.is_fast) {
 		scrub->turn_ms = clock_mono_ms();
-		uv_timer_start(&scrub->timer, on_timer, TURN_MS, 0);
+		uv_timer_start(&scrub->timer, on_timer, turn_length_ms(tracker), 0);
 	}
 }
 
-/* Returns how much longer the scrub has to rest. The reads that had begun before the rest count as
- * work. */
-static int64_t rest_left_ms(struct scrub *scrub)
+/* Returns how long the limit makes a scrub rest that has read @bytes. Idle time earns no credit. */
+static int64_t paced_rest_ms(struct tracker *tracker, uint64_t bytes)
 {
-	struct kubo_walk_state walk;
+	const int64_t limit = tracker->opt.config->scrub_bytes_per_second;
+	const double now_ms = (double)clock_mono_ms();
+	struct scrub *scrub = &tracker->scrub;
+
+	if (limit == 0)
+		return 0;
+	if (scrub->paced_ms < now_ms - TURN_MS)
+		scrub->paced_ms = now_ms - TURN_MS;
+	if (bytes > scrub->paced_bytes) {
+		scrub->paced_ms += 1000.0 * (double)(bytes - scrub->paced_bytes) / (double)limit;
+		scrub->paced_bytes = bytes;
+	}
+	return scrub->paced_ms < now_ms + PACED_REST_MS ? (int64_t)(scrub->paced_ms - now_ms)
+							: PACED_REST_MS;
+}
+
+/* Returns how much longer the scrub has to rest. The reads that had begun before the rest count as
+ * work. The limit delays no healing, because a copy that heals slowly stops counting. */
+static int64_t rest_left_ms(struct tracker *tracker)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct kubo_walk_state walk = { .bytes = 0 };
+	uint64_t bytes = scrub->state.bytes;
+	int64_t for_limit_ms, for_work_ms;
 
 	if (scrub->recheck.is_running && scrub->recheck.check.call) {
 		kubo_walk_state(scrub->recheck.check.call, &walk);
 		if (!walk.is_fetching)
 			scrub->active_ms = walk.active_ms;
 	}
-	if (scrub->state.is_fast || scrub->turn_ms == 0)
+	if (scrub->state.is_fast)
 		return 0;
-	return scrub->active_ms + REST_FACTOR * (scrub->active_ms - scrub->turn_ms) -
-	       clock_mono_ms();
+	if (scrub->recheck.is_running && !scrub->is_restarted)
+		bytes += scrub->recheck.check.bytes + walk.bytes;
+	for_limit_ms = walk.is_fetching ? 0 : paced_rest_ms(tracker, bytes);
+	if (scrub->turn_ms == 0)
+		return for_limit_ms;
+	for_work_ms =
+	    scrub->active_ms + REST_FACTOR * (scrub->active_ms - scrub->turn_ms) - clock_mono_ms();
+	return for_work_ms > for_limit_ms ? for_work_ms : for_limit_ms;
 }
 
 /* Begins or continues a rest, or begins the next turn of work. */
@@ -505,7 +500,7 @@ static void on_timer(uv_timer_t *timer)
 {
 	struct tracker *tracker = timer->data;
 	struct scrub *scrub = &tracker->scrub;
-	const int64_t left_ms = rest_left_ms(scrub);
+	const int64_t left_ms = rest_left_ms(tracker);
 
 	scrub->is_resting = left_ms > 0;
 	if (scrub->recheck.is_running && scrub->recheck.check.call)
@@ -516,7 +511,7 @@ static void on_timer(uv_timer_t *timer)
 	}
 	scrub->turn_ms = scrub->recheck.is_running ? clock_mono_ms() : 0;
 	if (scrub->recheck.is_running && !scrub->state.is_fast)
-		uv_timer_start(timer, on_timer, TURN_MS, 0);
+		uv_timer_start(timer, on_timer, turn_length_ms(tracker), 0);
 	work(tracker);
 }
 
@@ -557,14 +552,12 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 	scrub->pin_bytes = 0;
 	state->bytes += scrub->is_restarted ? 0 : recheck->check.bytes;
 	state->n_healed += recheck->check.n_healed;
-	/* A substitute is counted when the search reaches it. */
-	if (counts && is_unchecked && !scrub->is_substitute) {
+	if (counts && is_unchecked) {
 		state->n_unchecked++;
 		snprintf(state->failure, sizeof(state->failure), "%.120s: %.380s",
 			 cid_text(&recheck->cid).s, recheck->failure.msg);
 	}
 	if (counts) {
-		scrub->avoids_substitutes = is_unchecked;
 		state->n_pins += !is_unchecked;
 		state->n_damaged += result == RECHECK_DAMAGED;
 		state->n_unhashed += recheck->check.n_unhashed;
@@ -572,7 +565,6 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 		memset(state->cid_hash, 0, sizeof(state->cid_hash));
 	}
 	pthread_mutex_unlock(&tracker->lock);
-	scrub->is_substitute = false;
 	scrub->active_ms = clock_mono_ms();
 	if (result == RECHECK_UNSAVED && !tracker->closing) {
 		scrub->is_resting = true;
@@ -585,6 +577,17 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 }
 
 /* ---- the part of the tracker ---- */
+
+/* The salt changes with the stored state, so not even a crash brings back the entries from before
+ * a scrub or a failed sync. */
+static uint64_t salt_of_entries(const struct tracker *tracker)
+{
+	const int64_t times[] = { checks_limits(tracker->opt.store)->since_ns,
+				  tracker->scrub.state.began_ns,
+				  tracker->scrub.state.disk_failed_ns };
+
+	return hash_keyed(0, times, sizeof(times));
+}
 
 static void begin(struct tracker *tracker, bool is_fast)
 {
@@ -614,6 +617,9 @@ static void begin(struct tracker *tracker, bool is_fast)
 	memcpy(scrub->state.failure, last.failure, sizeof(last.failure));
 	scrub->state.began_ns += !is_running(&scrub->state);
 	pthread_mutex_unlock(&tracker->lock);
+	scrub->paced_ms = 0;
+	scrub->paced_bytes = 0;
+	subtrees_renew(&tracker->subtrees, salt_of_entries(tracker));
 	pinset_check_request(tracker->opt.store);
 	log_info("the scrub begins to check all copies of this peer");
 	save_state(tracker);
@@ -630,12 +636,14 @@ int tracker_scrub(struct tracker *tracker, bool is_fast)
 
 void scrub_note_disk_failure(struct tracker *tracker, bool is_over)
 {
+	subtrees_forget(&tracker->subtrees);
 	if (!is_over && atomic_load(&tracker->doubts_disk))
 		return;
 	pthread_mutex_lock(&tracker->lock);
 	tracker->scrub.state.disk_failed_ns = clock_now_ns();
 	pthread_mutex_unlock(&tracker->lock);
 	atomic_store(&tracker->doubts_disk, true);
+	subtrees_renew(&tracker->subtrees, salt_of_entries(tracker));
 	if (is_over && interval_ns(tracker) != 0)
 		begin(tracker, false);
 	else
@@ -679,13 +687,18 @@ void scrub_init(struct tracker *tracker)
 	scrub->recheck.done = on_checked;
 	scrub->saved_ms = clock_mono_ms();
 	scrub->first_new = UINT64_MAX;
-	if (store_read(tracker->opt.store, &txn) < 0)
-		return;
-	checks_get_scrub(txn, &scrub->state);
+	if (store_read(tracker->opt.store, &txn) == 0) {
+		checks_get_scrub(txn, &scrub->state);
+		scrub->first_new = store_info(txn)->next_serial;
+		store_read_end(txn);
+	}
 	scrub->place.serial = scrub->state.after;
 	scrub->is_backdating = is_running(&scrub->state) && scrub->state.n_pins == 0;
-	scrub->first_new = store_info(txn)->next_serial;
-	store_read_end(txn);
+	scrub->paced_bytes = scrub->state.bytes;
+	subtrees_init(&tracker->subtrees, store_folder(tracker->opt.store),
+		      salt_of_entries(tracker));
+	if (!is_running(&scrub->state)) /* Entries without covers are of little other use. */
+		subtrees_forget(&tracker->subtrees);
 	publish_disk_doubt(tracker);
 }
 

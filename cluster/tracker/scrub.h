@@ -9,17 +9,18 @@
  * A copy that does not count is left to the attempts to pin it. If one of them was checking it when
  * the scrub began, the scrub waits for its result.
  *
- * A copy is done once it was checked after the start of the scrub. Such a version is the base for
- * the other versions of its folder, so their shared blocks are read once. After the clock was set
- * back, earlier checks can have later times. So a scrub first backdates those to before its start.
- * The same happens to a running check when its result is stored (check_time in store/checks.h).
+ * A copy is done once it was checked after the start of the scrub. A scrub empties the memory of
+ * verified subtrees (ipfs/subtrees.h), and then skips all that is in it. So it reads each block
+ * once, in any order of the copies. After the clock was set back, earlier checks can have later
+ * times. So a scrub first backdates those to before its start. The same happens to a running check
+ * when its result is stored (check_time in store/checks.h).
  *
  * A copy whose check fails without evidence of damage still counts. The scrub goes on, reports a
  * problem, and does not count as complete.
  *
- * Unless a user asks for a fast scrub, it rests four times as long as it works. Its state is saved
- * every minute, with its place inside a large pin, so that it continues after a restart. Call the
- * functions on the loop's thread.
+ * Unless a user asks for a fast scrub, it rests four times as long as it works, or longer for
+ * scrub_bytes_per_second. Its state is saved every minute, with its place inside a large pin, so
+ * that it continues after a restart. Call the functions on the loop's thread.
  */
 #pragma once
 
@@ -53,21 +54,21 @@ struct scrub {
 	 * the value @kubo_changes. */
 	unsigned n_aborted;
 	uint64_t kubo_changes;
-	int given_up_code;  /* the error of the previous copy if it was left unchecked, or 0 */
-	bool is_substitute; /* The running check reads another version than the search has found. */
-	bool avoids_substitutes; /* The previous copy was left unchecked, and must not be chosen
-				    again. */
-	bool is_restarted;       /* The running check belongs to an earlier scrub. */
+	int given_up_code; /* the error of the previous copy if it was left unchecked, or 0 */
+	bool is_restarted; /* The running check belongs to an earlier scrub. */
 
 	uv_timer_t timer; /* Ends a turn of work, or a rest. */
 	bool is_resting;
 	int64_t turn_ms;   /* The monotonic time at which the last turn of work began. */
 	int64_t active_ms; /* The monotonic time at which the scrub last did something. */
+	/* At scrub_bytes_per_second, the first @paced_bytes take until this monotonic time. */
+	double paced_ms;
+	uint64_t paced_bytes;
 	int64_t saved_ms;  /* The monotonic time at which @state was last saved. */
 	unsigned n_saving; /* the batches with the state that are not committed yet */
 };
 
-/* Loads the state of the scrub. */
+/* Loads the state of the scrub, and sets up tracker->subtrees for it. */
 void scrub_init(struct tracker *tracker);
 
 /* Saves the state, and closes the timer. Call it before its check is cancelled. */

@@ -87,6 +87,7 @@ static void on_recover(uv_timer_t *timer)
 static void on_kubo_available(struct tracker *tracker)
 {
 	command_watch_reset(tracker);
+	subtrees_end_covers(&tracker->subtrees, NULL);
 	results_reset_sync_target(tracker);
 	disk_check_note_version(tracker);
 	disk_check_watch(tracker);
@@ -185,6 +186,7 @@ static void on_last_reference(struct tracker *tracker)
 	repo_gc_deinit(tracker);
 	queue_deinit(tracker);
 	keep_deinit(tracker);
+	subtrees_deinit(&tracker->subtrees);
 	pin_deinit(&tracker->pin);
 	pthread_mutex_destroy(&tracker->lock);
 	free(tracker);

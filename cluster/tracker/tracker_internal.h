@@ -33,6 +33,7 @@
 #include "cluster/tracker/scrub.h"
 #include "cluster/tracker/sources.h"
 #include "cluster/tracker/tracker.h"
+#include "ipfs/subtrees.h"
 #include "util/pace.h"
 
 struct tracker {
@@ -50,6 +51,8 @@ struct tracker {
 	pthread_mutex_t lock;
 	/* A scratch buffer into which any part decodes pins on the loop's thread. */
 	struct pin pin;
+	/* What the checks have verified. A part that sees a pin break ends its covers. */
+	struct subtrees subtrees;
 	/* The bytes that all checks have hashed. Any thread may read it. */
 	_Atomic uint64_t checked_bytes;
 	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that

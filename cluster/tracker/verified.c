@@ -420,6 +420,7 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 	note_damage(txn, &pin->cid, &since_ns);
 	if (has_update) /* After a rename, that version has another name. */
 		note_damage(txn, update, &since_ns);
+	ret->since_ns = since_ns;
 	if (pin->max_depth == PIN_DEPTH_DIRECT ||
 	    (copy.is_surveyed && try_base(tracker, txn, pin, &pin->cid, false, since_ns, ret)) ||
 	    (neighbour && cid_defined(neighbour) &&
@@ -433,6 +434,7 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 			history_cid(&history, &history.entries[i], &cid);
 			note_damage(txn, &cid, &since_ns);
 		}
+		ret->since_ns = since_ns;
 		if (!has_update ||
 		    !try_base(tracker, txn, pin, update, update_counts(txn, pin), since_ns, ret))
 			find_nearest(tracker, txn, pin, &history, since_ns, ret);

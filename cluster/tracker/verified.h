@@ -82,6 +82,8 @@ int verified_distrust_survey(struct store_txn *txn, struct tracker *tracker, con
 struct walk_base {
 	struct cid cid; /* It is undefined if there is no base. */
 	struct check_time checked;
+	/* With or without a base, the walk relies on nothing that was hashed before this time. */
+	int64_t since_ns;
 	uint64_t n_holes; /* at the time of the choice */
 	bool is_partial;
 	struct cid pin; /* what Kubo pins for it: @cid, or a frame */

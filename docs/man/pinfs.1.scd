@@ -340,7 +340,8 @@ new blocks back and hashed them. So does any pin whose fetch may have been
 interrupted, as far as the store remembers. Other pins, and copies from before
 an upgrade, are hashed at the next scrub. When a pin moves, its new holder
 hashes the copy before the old one is released. _status/CID.json_ says when a
-copy was checked. Checks have these limits:
+copy was checked. If the check has skipped blocks that were hashed for another
+copy, it shows that earlier time. Checks have these limits:
 
 - *ipfs-cluster-service* and earlier releases check nothing, but their copies
   count.
@@ -351,8 +352,11 @@ copy was checked. Checks have these limits:
 
 *Scrub.* Each peer hashes all its copies at *scrub_interval*, by default every
 30 days, and first within a week. A scrub begins with the copies that were never
-hashed. It normally rests four times as long as it works, and continues after a
-restart. _ipfs/scrub_ shows and starts it.
+hashed. It reads a block once, however many pins and versions share it. For
+that, the cache _verified-subtrees_ in the data folder takes up to about 100
+bytes for each block. A scrub normally rests four times as long as it works, or
+longer for *scrub_bytes_per_second*, and continues after a restart. _ipfs/scrub_
+shows and starts it.
 
 *Damaged blocks.* *pinfs* hashes each block that it reads, builds no version on
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the

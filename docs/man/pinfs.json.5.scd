@@ -229,6 +229,12 @@ This section controls how the peer makes Kubo follow the pinset. The prefix is
 	Each peer shortens the time by up to a tenth, so that they scrub at
 	different times. With 0, only a write to _ipfs/scrub_ starts a scrub.
 
+*scrub_bytes_per_second* = 0; from 0 up
+	A scrub reads at most this much on average, in bursts of several
+	megabytes. 0 means no limit. It does not apply to a scrub that was started
+	with "fast", nor to the checks of new, moved or damaged copies. A terabyte
+	in 30 days needs 400000.
+
 *max_pin_queue_size* = 1000000 has no effect, because the queue is on disk.
 
 # SECTION ipfs_connector.ipfshttp

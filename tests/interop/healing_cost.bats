@@ -90,6 +90,83 @@ costs_little() {
 	has_read_less 2 "${before[2]}" $((unique * 11 / 10))
 	[ "$(scrub_value 2 pins)" = "${#versions[@]}" ]
 	[ "$(scrub_value 2 bytes)" -ge "$unique" ]
+
+	stage "a move to another top-level name"
+	before=([1]=$(bytes_read 1) [2]=$(bytes_read 2))
+	mkdir "$F1/attic"
+	mv "$F1/home/archive/old" "$F1/attic/"
+	await_copies "$(store attic)"
+	costs_little
+}
+
+# checked_bytes N: prints the bytes that the checks on host N have hashed since its start.
+checked_bytes() {
+	sed -n 's/^pinfs_checked_bytes_total //p' "$(mnt "$1")/health/pinfs.prom"
+}
+
+scrub_has_read() {
+	[ "$(scrub_value 1 bytes)" -ge "$1" ]
+}
+
+@test "a scrub reads the blocks that ordinary pins share once, also if its limit makes it outlast a restart" {
+	local i releases=() unique before
+	noise "$D/site/log" $((3 * LARGE))
+	for i in 0 1 2 3; do # The files share only their leaves, and not even the version of their CIDs.
+		echo "$i" >>"$D/site/log"
+		releases+=("$(ipfs_on 1 add -rQ --pin=false --raw-leaves=false --cid-version=$((i % 2)) "$D/site")")
+	done
+	unique=$((3 * LARGE))
+	CLUSTER_STATELESS_SCRUBBYTESPERSECOND=10000 holder_start 1
+	printf '%s\n' "${releases[@]}" >"$M1/batch"
+	wait_for 60 counts 1 "${releases[@]}"
+
+	stage "a fast scrub has no limit"
+	before=$(bytes_read 1)
+	scrub 1
+	has_read_less 1 "$before" $((unique * 11 / 10))
+
+	stage "the limit makes the other one rest"
+	echo 1 >"$M1/ipfs/scrub"
+	wait_for 30 scrub_has_read "$LITTLE"
+	before=$(scrub_value 1 bytes)
+	[ "$before" -lt "$unique" ]
+	pinfs_stop "$M1"
+	holder_start 1
+	wait_for 60 scrub_has_ended 1
+	[ "$(scrub_value 1 pins)" = 4 ]
+	scrub_has_read "$unique"
+	[ $((before + $(checked_bytes 1))) -lt $((unique * 11 / 10)) ]
+}
+
+@test "a holder behind a slow link hashes each file once, however many versions are on their way" {
+	local i versions=() before
+	holders_start
+	put "$F1/photos" readme:first
+	await_copies "$(store photos)"
+	before=$(bytes_read 2)
+	on 1 tc qdisc add dev eth0 root tbf rate 1mbit burst 32kb latency 100ms || skip "the speed of a link cannot be limited here"
+	for i in $(seq 16); do
+		noise "$F1/photos/$i.jpg" "$LITTLE"
+		versions+=("$(store photos)")
+	done
+	on 1 tc qdisc del dev eth0 root
+	await_copies "${versions[@]}"
+	[ "$(checked_bytes 2)" -lt $((18 * LITTLE)) ]
+	has_read_less 2 "$before" $((4 * 16 * LITTLE))
+}
+
+# bats test_tags=extended
+@test "cp and sync of a file that is stored in several versions check it once" {
+	local bytes=200000000
+	holder_start 1
+	put "$F1/films" readme:first
+	sync "$F1/films"
+	noise "$D/film" "$bytes"
+	cp "$D/film" "$F1/films/"
+	sync "$F1/films"
+	checked_bytes 1
+	[ "$(checked_bytes 1)" -ge "$bytes" ]
+	[ "$(checked_bytes 1)" -lt $((bytes * 11 / 10)) ]
 }
 
 @test "Kubo pins a tree without reading it, so an ordinary pin with pin_update costs only its change, also as CIDv0" {

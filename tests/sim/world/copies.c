@@ -7,6 +7,7 @@
 #include "cluster/context/options.h"
 #include "cluster/tracker/pin_state.h"
 #include "daemon/daemon_internal.h"
+#include "ipfs/kubo_walk_internal.h"
 #include "store/checks.h"
 #include "store/holes.h"
 #include "store/notes.h"
@@ -193,6 +194,41 @@ void copies_check(void)
 {
 	each_machine (machine)
 		look_at(machine);
+}
+
+/* ---- the memory of verified subtrees ---- */
+
+static unsigned n_covered[MACHINES_MAX];
+
+static void check_skipped_block(void *top, const struct cid *cid, const struct buf *bytes)
+{
+	const struct block_copy *copy = node_copy(node_of(fiber_machine()), cid);
+
+	if (copy->spoiled == 0 && copy->state != BLOCK_INTACT)
+		wrong("%s skips the subtree %s, although the block %s is %s", fiber_machine()->name,
+		      copies_block_text(top).s, copies_block_text(cid).s,
+		      copies_state_text(copy->state));
+}
+
+ORIGINAL("kubo_walk_use_entry", void original_use_entry(struct step *step));
+
+WRAP("kubo_walk_use_entry", void wrapped_use_entry(struct step *step))
+{
+	const bool is_new_copy = step->owner->opt.memory.pinned_ns == 0;
+	struct cid top;
+
+	if (is_check(step->owner) && !step->owner->opt.is_direct) {
+		tally(is_new_copy ? RULE_COVER : RULE_ENTRY);
+		n_covered[fiber_machine()->index] += is_new_copy;
+		walk_block_cid(step->block, &top);
+		blocks_visit_tree(&top, check_skipped_block, &top);
+	}
+	original_use_entry(step);
+}
+
+unsigned copies_count_covered(const struct machine *machine)
+{
+	return n_covered[machine->index];
 }
 
 /* ---- resets ---- */

@@ -4,6 +4,8 @@
  * the disk. The exception is a block that the run has damaged on purpose (node_spoil), until a
  * scrub that began later has ended.
  *
+ * A subtree that a check skips for its entry (ipfs/subtrees.h) must be intact in the same way.
+ *
  * The rule is checked whenever a pin becomes `pinned`, and by each function here that gets a
  * machine. A violation ends the run. Only the director calls the functions.
  */
@@ -21,6 +23,9 @@ bool copies_is_left_by_reset(const struct machine *machine, const struct cid *ci
 
 /* The clone @machine gets the Kubo of @source, and so the pins that resets have left there. */
 void copies_note_clone(const struct machine *machine, const struct machine *source);
+
+/* Returns how many subtrees the checks of new copies on @machine have skipped for their entries. */
+unsigned copies_count_covered(const struct machine *machine);
 
 /* Starts a scrub on a running peer. */
 void copies_start_scrub(struct machine *machine);

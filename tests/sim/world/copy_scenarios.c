@@ -1,6 +1,7 @@
 /* Scenarios with damaged blocks and garbage collections. Rule 6 of the judge watches the copies. */
 #include <errno.h>
 
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
@@ -413,6 +414,69 @@ static void a_merge_that_has_timed_out_keeps_its_content_after_a_power_failure(v
 	let_a_merge_time_out(cut_power);
 }
 
+/* ---- the memory of verified subtrees ---- */
+
+static void content_that_moves_to_another_folder_is_not_read_again(void)
+{
+	unsigned before;
+
+	share_a_folder(2);
+	save_large(alice, "trip/photos/film");
+	save(alice, "home/list.txt");
+	settle();
+	before = copies_count_covered(bob);
+	move_subfolder(alice, "trip/photos", "home/photos");
+	settle();
+	if (copies_count_covered(bob) == before)
+		wrong("bob reads the moved folder again");
+	expect_own_copy(bob);
+}
+
+/* A collection may have run while the pins were gone. */
+static void after_a_loss_of_pins_the_rescued_copies_are_read_again(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	block = spoil(bob, "trip/plan.txt", BLOCK_MISSING);
+	lose_pins(bob, true);
+	expect_healed(5 * MINUTE, bob, &block);
+	settle();
+}
+
+/* The file of the memory still has the entries of the first check. */
+static void a_scrub_that_a_power_failure_interrupts_uses_no_earlier_entries(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	wait_for(MINUTE);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	stop_kubo(bob);
+	wait_for(MINUTE);
+	set_clock_error(bob, -10 * MINUTE);
+	scrub(bob);
+	wait_for(MINUTE);
+	cut_power(bob);
+	set_clocks_right();
+	start(bob);
+	expect_healed(5 * MINUTE, bob, &block);
+	settle();
+}
+
+static void a_scrub_stops_each_folder_with_a_shared_bad_block_from_counting(void)
+{
+	struct cid block;
+
+	content_that_moves_to_another_folder_is_not_read_again();
+	block = spoil(bob, "home/photos/film", BLOCK_WRONG);
+	unplug(bob);
+	scrub(bob);
+	expect_copies(5 * MINUTE, bob, &block, 0);
+	settle();
+	expect_own_copy(bob);
+}
+
 const struct scenario copy_scenarios[] = {
 	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
 	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
@@ -440,5 +504,9 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_merge_that_has_timed_out_in_raft_mode_keeps_its_content),
 	SCENARIO(a_merge_that_has_timed_out_keeps_its_content_after_a_stop),
 	SCENARIO(a_merge_that_has_timed_out_keeps_its_content_after_a_power_failure),
+	SCENARIO(content_that_moves_to_another_folder_is_not_read_again),
+	SCENARIO(after_a_loss_of_pins_the_rescued_copies_are_read_again),
+	SCENARIO(a_scrub_that_a_power_failure_interrupts_uses_no_earlier_entries),
+	SCENARIO(a_scrub_stops_each_folder_with_a_shared_bad_block_from_counting),
 	{ NULL },
 };

@@ -6,7 +6,7 @@ foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'holes_review', 'journa
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
                   'process_return_memory', 'salvage_version', 'store_copy_update', 'store_verify', 'uv_interface_addresses',
-                  'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
+                  'kubo_walk_use_entry', 'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 

@@ -33,7 +33,7 @@ static void scrub_now(struct fix *f)
 	await_end(f);
 }
 
-VERSIONS_TEST(a_scrub_reads_one_version_in_full_and_the_others_against_a_neighbour)
+VERSIONS_TEST(a_scrub_checks_each_version_without_a_base)
 {
 	uint64_t serials[4];
 	unsigned before;
@@ -41,27 +41,48 @@ VERSIONS_TEST(a_scrub_reads_one_version_in_full_and_the_others_against_a_neighbo
 	fix_run_with_versions(f, serials);
 	before = fix_walks(f);
 	scrub_now(f);
-	assert_checks(f, before, "1 2-1 3-2");
+	assert_checks(f, before, "1 2 3");
 	assert_int_equal(3, scrub_state(f).n_pins);
 	assert_int_equal(scrub_state(f).began_ns, fix_record(f, 3).checked_ns);
 }
 
-VERSIONS_TEST(a_scrub_reads_in_full_the_version_that_stays_longest)
+VERSIONS_TEST(a_scrub_whose_memory_fails_compares_versions_with_their_neighbours)
 {
-	const int64_t stays_s[] = { 0, 600, 7 * DAY_S };
+	uint64_t serials[4];
 	unsigned before;
 
-	fix_run(f);
-	for (unsigned i = 1; i <= 2; i++) {
-		fix_version(f, i, false);
-		f->pin.expire_at = fix_now_ns / NS_PER_S + stays_s[i];
-		fix_put(f);
-	}
-	fix_put_version(f, 3, true);
-	fix_settle(f, 0);
+	fix_run_with_versions(f, serials);
 	before = fix_walks(f);
-	scrub_now(f);
-	assert_checks(f, before, "2 1-2 3-2");
+	assert_int_equal(0, tracker_scrub(f->t, true));
+	atomic_store(&f->t->subtrees.has_failed, true);
+	await_end(f);
+	assert_checks(f, before, "1 2-1 3-2");
+}
+
+VERSIONS_TEST(an_unpin_a_failed_sync_and_a_scrub_each_end_a_cover)
+{
+	struct subtrees *subtrees;
+
+	fix_run(f);
+	subtrees = &f->t->subtrees;
+	for (unsigned i = 1; i <= 3; i++) {
+		const struct cid cid = cid_of(i);
+		uint64_t cover;
+
+		fix_pinned(f, i);
+		cover = subtrees_begin_cover(subtrees, &cid);
+		fix_after(f, 2);
+		assert_non_null(subtrees_find_cover(subtrees, cover));
+		if (i == 1)
+			fix_del(f, i);
+		else if (i == 2)
+			scrub_note_disk_failure(f->t, true);
+		else
+			scrub_now(f);
+		fix_after(f, 2);
+		fix_after(f, 2);
+		assert_null(subtrees_find_cover(subtrees, cover));
+	}
 }
 
 VERSIONS_TEST(a_scrub_begins_with_the_copies_that_were_never_hashed)
@@ -308,6 +329,25 @@ VERSIONS_TEST(a_scrub_rests_four_times_as_long_as_it_works)
 		fix_step(f);
 }
 
+VERSIONS_TEST(a_scrub_rests_until_its_bytes_are_within_the_limit)
+{
+	f->config.scrub_bytes_per_second = 1000;
+	fix_run(f);
+	fix_pinned(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, true);
+	tracker_scrub(f->t, false);
+	fix_until_call(f, KUBO_FAKE_CHECK);
+	kubo_fake_walk_state(f->kubo,
+			     &(struct kubo_walk_state){ .bytes = 60000, .active_ms = fix_mono_ms });
+	while (!kubo_fake_is_paused(f->kubo))
+		fix_step(f);
+	for (int s = 1; s <= 60; s++) {
+		fix_mono_ms += 1000;
+		f->t->scrub.timer.timer_cb(&f->t->scrub.timer);
+		assert_int_equal(s < 60, kubo_fake_is_paused(f->kubo));
+	}
+}
+
 VERSIONS_TEST(a_scrub_continues_inside_a_pin_after_a_restart)
 {
 	const struct walk_position position = { 2, { 7, 3 } };
@@ -321,8 +361,9 @@ VERSIONS_TEST(a_scrub_continues_inside_a_pin_after_a_restart)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, true);
 	tracker_scrub(f->t, true);
 	fix_until_call(f, KUBO_FAKE_CHECK);
-	kubo_fake_walk_state(
-	    f->kubo, &(struct kubo_walk_state){ .has_position = true, .position = position });
+	kubo_fake_walk_state(f->kubo, &(struct kubo_walk_state){ .has_position = true,
+								 .position = position,
+								 .hashed_ns = began_ns });
 	fix_close(f);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, false);
 	fix_now_ns += DAY_S * NS_PER_S;
@@ -383,6 +424,19 @@ static int ask(struct fix *f, unsigned i, int64_t since_ns, struct waiter *waite
 
 	*waiter = (struct waiter){ .check.done = on_checked };
 	return tracker_check_copy(f->t, &cid, since_ns, &waiter->check);
+}
+
+VERSIONS_TEST(a_request_does_not_share_a_running_check_that_may_use_older_entries)
+{
+	struct waiter first, second;
+
+	fix_run(f);
+	fix_pinned(f, 1);
+	assert_int_equal(0, ask(f, 1, fix_now_ns - NS_PER_S, &first));
+	assert_int_equal(0, ask(f, 1, fix_now_ns, &second));
+	assert_int_equal(2, f->t->rechecks.n_requests);
+	fix_settle(f, 0);
+	assert_int_equal(1, second.result);
 }
 
 VERSIONS_TEST(requests_for_a_check_share_one_and_a_recent_one_suffices)
