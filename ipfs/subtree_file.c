@@ -15,7 +15,8 @@
 #define PAGE_BYTES (PAGE_SLOTS * sizeof(struct slot))
 #define GROUP_SLOTS 4                 /* the slots that one read gets */
 #define PAGES_MAX ((uint64_t)1 << 22) /* 16 GiB, for about 300 million blocks */
-#define FREE_SHARE 8                  /* The file takes at most this part of the free space. */
+#define HEAD_PAGES_MAX 1024
+#define FREE_SHARE 8 /* The file takes at most this part of the free space. */
 
 /* A slot is free unless its checksum is right. */
 struct slot {
@@ -33,6 +34,40 @@ struct block_key subtree_key_of(const struct cid *cid)
 	if (cid_codec(cid) == CODEC_DAG_PB && cid_multihash(cid, &n)[0] == MULTIHASH_SHA2_256)
 		return block_key_of(bytes + cid->len - n, n);
 	return block_key_of(bytes, cid->len);
+}
+
+/* ---- bytes within one page ---- */
+
+static int read_at(const struct subtree_file *file, void *ret, size_t n, uint64_t offset)
+{
+	if (offset >= file->head.len)
+		return path_read_at(file->fd, ret, n, offset);
+	memcpy(ret, file->head.data + offset, n);
+	return 0;
+}
+
+static int write_at(struct subtree_file *file, const void *data, size_t n, uint64_t offset)
+{
+	ssize_t written;
+
+	if (offset < file->head.len)
+		memcpy(file->head.data + offset, data, n);
+	written = pwrite(file->fd, data, n, (off_t)offset);
+	if (written < 0)
+		return -errno;
+	return (size_t)written == n ? 0 : -ENOSPC;
+}
+
+/* Adds the new pages to the copy in memory. After a failure, they are read when needed. */
+static void extend_head(struct subtree_file *file)
+{
+	struct buf *head = &file->head;
+	const size_t n_pages = file->n_pages < HEAD_PAGES_MAX ? file->n_pages : HEAD_PAGES_MAX;
+	const size_t n = n_pages * PAGE_BYTES - head->len;
+
+	if (n > 0 && buf_reserve(head, n) == 0 &&
+	    path_read_at(file->fd, head->data + head->len, n, head->len) == 0)
+		head->len += n;
 }
 
 /* ---- slots ---- */
@@ -79,8 +114,7 @@ static int find_slot(const struct subtree_file *file, const struct slot *wanted,
 		const struct slot *slot = &group[i % GROUP_SLOTS];
 		const uint64_t offset =
 		    page * PAGE_BYTES + (home_of(wanted) + i) % PAGE_SLOTS * sizeof(*slot);
-		const int r =
-		    slot == group ? path_read_at(file->fd, group, sizeof(group), offset) : 0;
+		const int r = slot == group ? read_at(file, group, sizeof(group), offset) : 0;
 
 		if (r < 0)
 			return r;
@@ -116,22 +150,14 @@ static int open_file(struct subtree_file *file)
 	file->n_pages = PAGES_MAX;
 	while (file->n_pages * PAGE_BYTES > (uint64_t)status.st_size)
 		file->n_pages /= 2;
+	extend_head(file);
 	return 0;
 }
 
-static int write_at(const struct subtree_file *file, const void *data, size_t n, uint64_t offset)
-{
-	const ssize_t written = pwrite(file->fd, data, n, (off_t)offset);
-
-	if (written < 0)
-		return -errno;
-	return (size_t)written == n ? 0 : -ENOSPC;
-}
-
-static int split_page(const struct subtree_file *file, uint64_t page)
+static int split_page(struct subtree_file *file, uint64_t page)
 {
 	struct slot old[PAGE_SLOTS], halves[2][PAGE_SLOTS];
-	int r = path_read_at(file->fd, old, PAGE_BYTES, page * PAGE_BYTES);
+	int r = read_at(file, old, PAGE_BYTES, page * PAGE_BYTES);
 
 	if (r < 0)
 		return r;
@@ -166,9 +192,11 @@ static int grow(struct subtree_file *file)
 	r = file->n_pages == 0 ? write_at(file, empty, PAGE_BYTES, 0) : 0;
 	for (uint64_t page = 0; r == 0 && page < file->n_pages; page++)
 		r = split_page(file, page);
-	if (r == 0)
-		file->n_pages = n_pages;
-	return r;
+	if (r < 0)
+		return r;
+	file->n_pages = n_pages;
+	extend_head(file);
+	return 0;
 }
 
 int subtree_file_get(struct subtree_file *file, struct subtree_entry *entry)
@@ -218,4 +246,5 @@ void subtree_file_close(struct subtree_file *file)
 	if (file->is_open)
 		close(file->fd);
 	file->is_open = false;
+	buf_deinit(&file->head);
 }

@@ -1,7 +1,7 @@
 /*
  * The table of the verified subtrees (subtrees.h), in the file verified-subtrees. It takes 32 to
- * about 100 bytes on the disk for each entry, and no memory. The file is not mapped, so a full or
- * failing disk gives errors, and no signals.
+ * about 100 bytes on the disk for each entry, and at most 4 MiB of memory. The file is not mapped,
+ * so a full or failing disk gives errors, and no signals.
  *
  * Nothing is synced. Each entry has a checksum, and is true by itself, so a crash or damage only
  * makes the table forget entries. An entry is found only with the salt that it was written with.
@@ -29,6 +29,7 @@ struct subtree_file {
 	bool is_open;
 	int fd;
 	uint64_t n_pages; /* 0 or a power of two */
+	struct buf head;  /* A copy of the first pages, which spares most peers all reads. */
 };
 
 /* Returns the key of @cid. The two versions of a dag-pb CID have the same one. */
@@ -44,5 +45,5 @@ int subtree_file_put(struct subtree_file *file, const struct subtree_entry *entr
 /* Removes the file, which leaves an empty table. Returns 0 or -errno. */
 int subtree_file_clear(struct subtree_file *file);
 
-/* Closes the file, if it is open. */
+/* Closes the file, if it is open, and frees the memory. */
 void subtree_file_close(struct subtree_file *file);

@@ -343,7 +343,7 @@ hashes the copy before the old one is released. _status/CID.json_ says when a
 copy was checked. If the check has skipped blocks that were hashed for another
 copy, it shows that earlier time. Checks have these limits:
 
-- *ipfs-cluster-service* and earlier releases check nothing, but their copies
+- *ipfs-cluster-service* and builds before 0.2.0 check nothing, but their copies
   count.
 - Blocks with other hashes than SHA-1, SHA-2, SHA-3 and BLAKE2b only have to
   exist and not be empty.

@@ -58,6 +58,17 @@ TEST_WITH(the_file_grows_and_has_its_entries_only_for_the_same_salt, folder_make
 	assert_int_equal(0, count_entries(&file));
 }
 
+TEST_WITH(a_large_file_is_only_partly_in_memory, folder_make, folder_remove)
+{
+	struct subtree_file file = { .folder = *state, .salt = SALT };
+
+	folder_put(*state, "verified-subtrees", "");
+	assert_int_equal(0, truncate(path_in(*state, "verified-subtrees").s, 8 << 20));
+	assert_int_equal(0, fill(&file));
+	assert_int_equal(4 << 20, file.head.len);
+	assert_int_equal(N_ENTRIES, count_entries(&file));
+}
+
 TEST_WITH(a_damaged_file_only_forgets_entries, folder_make, folder_remove)
 {
 	struct subtree_file file = { .folder = *state, .salt = SALT };
