@@ -208,19 +208,38 @@ row_scrub() {
 read_row() {
 	local ratio
 	ratio=$(calc "$3 / $2")
-	table_row "$1" "distinct: $(($2 / 1000000)) MB" "$(($3 / 1000000)) MB" "$(short "$ratio")x" "≤ $4x" "$ratio <= $4"
+	table_row "$1" "distinct: $(($2 / 1000000)) MB" "$(($3 / 1000000)) MB" "$(short "$ratio")x" "≤ $4x" "$ratio >= 1 && $ratio <= $4"
 }
 
+measure_large_scrub() {
+	local i bytes before ours=() theirs=() cpu=()
+	bytes=$(scaled 500000000)
+	head -c "$bytes" /dev/urandom | kubo_on 1 add -Q --pin=false >"$scratch/cids"
+	pin_all 1
+	settle
+	for ((i = 0; i < rounds; i++)); do
+		blocks_forget
+		theirs+=("$(timed into /dev/null second_blocks -exec sha256sum {} +)")
+		blocks_forget
+		before=$(cpu_seconds "${pinfs_pids[2]}")
+		ours+=("$(timed second_scrubs)")
+		cpu+=("$(calc "$(cpu_seconds "${pinfs_pids[2]}") - $before")")
+	done
+	table_row "scrub a file of $((bytes / 1000000)) MB without rests" "\`sha256sum\`: $(short "$(median "${theirs[@]}")") s" \
+		"$(short "$(median "${ours[@]}")") s; CPU $(short "$(median "${cpu[@]}")") s" - "half the time of 0.2.0" 1
+}
+
+# The releases share the file of measure_large_scrub.
 measure_releases() {
 	local i bytes before seconds
-	bytes=$(scaled 100000000)
+	bytes=$(scaled 500000000)
 	kubo_on 1 files mkdir /site
-	kubo_on 1 files cp "/ipfs/$(head -c "$bytes" /dev/urandom | kubo_on 1 add -Q --pin=false)" /site/large
+	kubo_on 1 files cp "/ipfs/$(<"$scratch/cids")" /site/large
 	for i in $(seq 30); do
-		kubo_call 1 'files/write?arg=/site/index&create=true&truncate=true' -F "file=$i"
+		kubo_on 1 files write --create --truncate /site/index <<<"$i"
 		kubo_call 1 'files/stat?arg=/site' | jq -r .Hash
 	done >"$scratch/cids"
-	pin_all 30
+	pin_all 31
 	settle
 	before=$(second_read)
 	seconds=$(timed second_scrubs)
@@ -267,6 +286,7 @@ measure_large_check() {
 }
 
 row_shared() {
+	measure_large_scrub
 	measure_releases
 	measure_queued_versions
 	measure_large_check
