@@ -347,10 +347,27 @@ void op_note_transfer(struct op *op, const struct kubo_progress_report *report)
 	pthread_mutex_unlock(&op->tracker->lock);
 }
 
+/* Returns whether blocks are arriving for another version of the folder of @op, for which @op would
+ * have waited if that had not been stalled. */
+static bool duplicates_fetch(const struct op *op)
+{
+	if (op->folder == 0 || op->holes.is_partial)
+		return false;
+	list_each_entry (const struct op, other, &op->tracker->ops.running, link)
+		if (other != op && other->folder == op->folder &&
+		    other->progress != PROGRESS_NONE && other->interrupt == INTERRUPT_NONE &&
+		    !other->is_obsolete && !other->holes.is_partial &&
+		    (other->is_present || !op->is_present) && !op_is_stalled(other))
+			return true;
+	return false;
+}
+
 void op_note_fetching(struct op *op)
 {
 	const enum op_progress before = op->progress;
 
+	if (op->interrupt == INTERRUPT_NONE && duplicates_fetch(op))
+		interrupt_call(op, INTERRUPT_RESTART);
 	op->progress = before == PROGRESS_NONE ? PROGRESS_REPORTED : PROGRESS_FETCHING;
 	if (op->progress != PROGRESS_FETCHING || op->interrupt != INTERRUPT_NONE)
 		return;

@@ -336,6 +336,9 @@ void op_note_transfer(struct op *op, const struct kubo_progress_report *report);
  *     for a slot.
  * Neither case applies to an operation that is not allowed to fetch for lack of space
  * (FETCH_REFUSED).
+ *
+ * A version also starts again if another one of its folder is receiving content. It then waits for
+ * that one, so that Kubo is not asked for their shared blocks once for each.
  */
 void op_note_fetching(struct op *op);
 

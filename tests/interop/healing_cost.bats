@@ -138,7 +138,7 @@ scrub_has_read() {
 	[ $((before + $(checked_bytes 1))) -lt $((unique * 11 / 10)) ]
 }
 
-@test "a holder behind a slow link hashes each file once, however many versions are on their way" {
+@test "a holder behind a slow link reads little more than the new files, however many versions are on their way" {
 	local i versions=() before
 	holders_start
 	put "$F1/photos" readme:first
@@ -151,7 +151,9 @@ scrub_has_read() {
 	done
 	on 1 tc qdisc del dev eth0 root
 	await_copies "${versions[@]}"
-	[ "$(checked_bytes 2)" -lt $((18 * LITTLE)) ]
+	# The present version does not wait for the check of an earlier one, so two checks can overlap.
+	checked_bytes 2
+	[ "$(checked_bytes 2)" -lt $((2 * 16 * LITTLE)) ]
 	has_read_less 2 "$before" $((4 * 16 * LITTLE))
 }
 

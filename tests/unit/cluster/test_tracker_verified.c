@@ -171,6 +171,27 @@ VERSIONS_TEST(a_version_that_nobody_has_does_not_hold_up_the_earlier_ones)
 	assert_int_equal(STATUS_PINNED, fix_status(f, earlier).status);
 }
 
+VERSIONS_TEST(of_the_versions_that_were_stalled_together_only_one_continues_its_fetch)
+{
+	const struct cid first = cid_of(1), second = cid_of(2);
+	uint64_t serial;
+
+	fix_run(f);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_FETCH, true);
+	fix_put_version(f, 1, true);
+	fix_settle(f, 1);
+	fix_pass(f, 2);
+	serial = fix_put_version(f, 2, true);
+	fix_settle(f, 2);
+	kubo_fake_progress(f->kubo, &first, 1);
+	kubo_fake_progress(f->kubo, &second, 1);
+	assert_int_equal(INTERRUPT_RESTART, ops_find(f->t, false, serial)->interrupt);
+	fix_settle(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_FETCH, false);
+	fix_settle(f, 0);
+	assert_checks(f, 0, "1 2-1");
+}
+
 VERSIONS_TEST(a_base_that_kubo_has_lost_is_replaced_by_the_next_best)
 {
 	uint64_t serials[4];
