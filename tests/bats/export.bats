@@ -51,9 +51,9 @@ setup() {
 	cmp <(tail -n 3 "$dump") <(tail -n 3 "$M/state/export")
 }
 
-@test "stat shows the exact size of the dump, and blocks of 1 MiB" {
+@test "stat shows the exact size of the dump, and blocks of 128 KiB" {
 	[ "$(stat -c %s "$M/state/export")" = "$(wc -c <"$dump")" ]
-	[ "$(stat -c %o "$M/state/export")" = 1048576 ]
+	[ "$(stat -c %o "$M/state/export")" = 131072 ]
 	[ "$(jq .bytes "$M/state/info.json")" = "$(wc -c <"$dump")" ]
 }
 
