@@ -18,7 +18,6 @@
 #include "store/records.h"
 #include "store/sortkey.h"
 #include "store/sums.h"
-#include "store/write_back.h"
 #include "types/cid.h"
 
 #define LOG_AREA "store"
@@ -55,7 +54,7 @@ static int fill_commit(struct filler *filler)
 
 	filler->txn = NULL;
 	memset(filler->cursors, 0, sizeof(filler->cursors)); /* the commit closes them */
-	return filler->dirty >= STORE_TXN_BYTES / 2 ? write_back_commit(txn) : store_commit(txn);
+	return store_commit(txn);
 }
 
 static int fill_cut(struct filler *filler)
