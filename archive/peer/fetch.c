@@ -141,6 +141,8 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 
 	slot->call = NULL;
 	fetch->n_walks--;
+	/* If a timer has ended the walk, the loop would otherwise wait for the next tick. */
+	uv_stop(&fetch->loop);
 	if (slot->copy == ARCHIVE_COPY_COMING)
 		fetch->n_fruitless =
 		    result->bytes == 0 && result->n_bad > 0 ? fetch->n_fruitless + 1 : 0;
@@ -380,7 +382,8 @@ static int run_loop(struct fetch *fetch, const struct kubo_config *config)
 		kubo_close(fetch->kubo, NULL, NULL);
 	}
 	uv_close((uv_handle_t *)&fetch->tick, NULL);
-	uv_run(&fetch->loop, UV_RUN_DEFAULT);
+	while (uv_run(&fetch->loop, UV_RUN_DEFAULT) != 0) /* on_walked interrupts it. */
+		;
 	uv_loop_close(&fetch->loop);
 	return r < 0 ? r : fetch->status;
 }
