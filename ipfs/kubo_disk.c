@@ -197,7 +197,7 @@ int kubo_disk_compare(const struct path *repository, const struct cid *cid, cons
 	return r;
 }
 
-void kubo_disk_reload(const struct path *repository, const struct cid *cid)
+static void begin_reading(const struct path *repository, const struct cid *cid, bool is_uncached)
 {
 	struct path file;
 	const int fd = find_block_file(repository, cid, &file) == 0
@@ -206,9 +206,20 @@ void kubo_disk_reload(const struct path *repository, const struct cid *cid)
 
 	if (fd < 0)
 		return;
-	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (is_uncached)
+		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	posix_fadvise(fd, 0, KUBO_BLOCK_MAX, POSIX_FADV_WILLNEED);
 	close(fd);
+}
+
+void kubo_disk_prefetch(const struct path *repository, const struct cid *cid)
+{
+	begin_reading(repository, cid, false);
+}
+
+void kubo_disk_reload(const struct path *repository, const struct cid *cid)
+{
+	begin_reading(repository, cid, true);
 }
 
 int64_t kubo_disk_size(const struct path *repository, const struct cid *cid)

@@ -75,6 +75,9 @@ struct kubo_disk_block {
  * That is fastest for a multiple of SHA256_MANY blocks (types/sha256_many.h). */
 void kubo_disk_read_many(const struct path *repository, struct kubo_disk_block *blocks, size_t n);
 
+/* Lets the kernel begin to read the file of the block @cid, and does not wait for its bytes. */
+void kubo_disk_prefetch(const struct path *repository, const struct cid *cid);
+
 /* Drops the file of the block @cid from the page cache, and lets the kernel begin to read it from
  * the disk. The cache can show bytes that the disk has lost. Only a synced file is dropped. */
 void kubo_disk_reload(const struct path *repository, const struct cid *cid);
