@@ -167,9 +167,8 @@ memory_of() {
 	result memory "$@"
 }
 
-# report_tenth: prints the targets and times once more. A subshell gets the titles for that size.
+# report_tenth: prints the targets and times for the smaller $scale. A subshell gets the titles for that size.
 report_tenth() (
-	scale=$(size_times "$scale" 0.1)
 	tasks_define
 	printf '\n%s\n' "The next two tables are for a tenth of the size."
 	report_targets
@@ -218,7 +217,7 @@ report_print() {
 		report_targets
 		! row_is_chosen growth || report_growth_targets
 		report_times
-		! row_is_chosen growth || report_tenth
+		! row_is_chosen growth || scale=$(size_times "$scale" 0.1) report_tenth
 	fi
 	for label in "${builds[@]}"; do
 		if [ ${#chosen_tasks[@]} -gt 0 ] && row_is_chosen growth; then
