@@ -144,7 +144,7 @@ row_cost() {
 # ---- scrubs and healing ----
 
 second_scrubs() {
-	echo fast >"$work/m2/ipfs/scrub"
+	(echo fast >"$work/m2/ipfs/scrub") # 0.2.0 shows process 1 the text from before its own write.
 	poll scrub_has_ended
 }
 

@@ -65,6 +65,19 @@ scrub() {
 	wait_for 30 scrub_says '(.running | not) and .error == ""'
 }
 
+# bats test_tags=root
+@test "a script sees the scrub that it has started, also as the first process of a container" {
+	pinfs_stop "$M"
+	pinfs_init "$BATS_TEST_TMPDIR/config"
+	IPFS_CLUSTER_PATH=$BATS_TEST_TMPDIR/config timeout -s KILL $((30 * PINFS_SLOW)) \
+		unshare --pid --fork --kill-child --mount-proc bash -es "$PINFS" "$BATS_TEST_TMPDIR/mount" 3>&- <<-'END'
+			"$1" "$2" </dev/null
+			echo fast >"$2/ipfs/scrub"
+			mapfile lines <"$2/ipfs/scrub"
+			jq -e '.began != ""' <<<"${lines[*]}"
+		END
+}
+
 @test "an offline peer shows its last scrub, and starts none" {
 	pin_folder file
 	scrub
