@@ -189,6 +189,7 @@ struct pacing {
 	 * names a version for each operation. */
 	uint64_t stuck_memory;
 	uint64_t wait_seq; /* Writers wait for the changes before this sequence number; 0: none. */
+	int64_t began_ms;  /* when that wait began */
 };
 
 /* The unstored changes of files/, with the nodes and open files that refer to them. */
@@ -315,7 +316,7 @@ bool change_is_stalled(const struct overlay *overlay, const struct change *chang
 
 /* Decides whether an operation that adds items may begin. Returns OVERLAY_WAIT if the overlay has
  * reached overlay_limits.memory_goal, and versions that free memory are due or under way. Otherwise
- * returns 0, also if no version can be stored. */
+ * returns 0, also if no version can be stored, or if the wait has lasted too long. */
 int overlay_pace(struct overlay *overlay);
 
 /* ---- entries.c ---- */

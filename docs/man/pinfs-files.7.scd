@@ -235,7 +235,9 @@ Another sixteenth is for changes that are not stored yet. When that is full,
 writers wait while a version is being stored. So 512 MB are enough for *pinfs*
 and Kubo to store 200000 small files. If storing fails, or no holder has copied
 the version after a minute and a second for each MiB, writers continue up to the
-limits below, which can exceed the memory of a small machine.
+limits below, which can exceed the memory of a small machine. If storing hangs,
+they continue after 5 minutes and a second for each MiB. These waits recur for
+each further sixteenth.
 
 ## Limits
 

@@ -290,3 +290,20 @@ TEST(a_holder_that_copies_nothing_delays_writers_once_for_each_share_of_memory)
 	osim.holder_stays_away = false;
 	peer_stop();
 }
+
+TEST(an_attempt_that_never_ends_delays_writers_for_five_minutes_for_each_share_of_memory)
+{
+	begin(0);
+	write_new_file();
+	change_find(here, "site")->busy = true;
+	for (int i = 0; i < 2; i++) {
+		assert_in_range(write_until_paced(100), 10, 30);
+		run_for(290, NULL, 0);
+		assert_int_equal(OVERLAY_WAIT, overlay_pace(here));
+		run_for(20, NULL, 0);
+		assert_int_equal(0, overlay_pace(here));
+	}
+	change_find(here, "site")->busy = false;
+	assert_int_equal(1, run_for(1, NULL, 0));
+	peer_stop();
+}
