@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statfs.h>
 
 #define NEARLY_FULL_PART 4
 
@@ -27,12 +29,34 @@ struct disk_space disk_space_of(const struct statvfs *disk)
 	return space;
 }
 
+/* Some network and FUSE file systems create inodes on demand, and never report a free one. So such
+ * a report counts only for the types that are known to run out. */
+static bool can_run_out_of_inodes(const char *path)
+{
+	struct statfs file_system;
+
+	if (statfs(path, &file_system) < 0)
+		return false;
+	switch ((unsigned long)file_system.f_type) {
+	case EXT4_SUPER_MAGIC:
+	case F2FS_SUPER_MAGIC:
+	case OVERLAYFS_SUPER_MAGIC:
+	case TMPFS_MAGIC:
+	case XFS_SUPER_MAGIC:
+		return true;
+	default:
+		return false;
+	}
+}
+
 bool disk_space_measure(const char *path, struct disk_space *ret)
 {
 	struct statvfs disk;
 
 	if (statvfs(path, &disk) < 0 || disk.f_blocks == 0)
 		return false;
+	if (disk.f_files > 0 && disk.f_favail == 0 && !can_run_out_of_inodes(path))
+		disk.f_files = 0;
 	*ret = disk_space_of(&disk);
 	return true;
 }

@@ -1,6 +1,9 @@
 /* The free space of a disk, counting inodes. */
 #include "tests/lib/unit.h"
 
+#include <linux/magic.h>
+#include <sys/statfs.h>
+
 #include "util/disk_space.h"
 
 /* Returns the space of a disk of 1000 bytes, of which 600 are free. */
@@ -29,4 +32,36 @@ TEST(inodes_without_a_fixed_number_do_not_count)
 	assert_int_equal(600, with_inodes(0, 0).free);
 	assert_int_equal(600, with_inodes(UINT64_MAX, 10).free);
 	assert_int_equal(0, with_inodes(UINT64_MAX, 10).inode_bytes);
+}
+
+static int file_system_type;
+
+int __wrap_statfs64(const char *path, struct statfs *ret);
+int __wrap_statfs64(const char *path, struct statfs *ret)
+{
+	*ret = (struct statfs){ .f_type = file_system_type };
+	return 0;
+}
+
+int __wrap_statvfs64(const char *path, struct statvfs *ret);
+int __wrap_statvfs64(const char *path, struct statvfs *ret)
+{
+	*ret = (struct statvfs){ .f_frsize = 10, .f_blocks = 100, .f_bavail = 60, .f_files = 10 };
+	return 0;
+}
+
+static uint64_t free_without_inodes_on(int type)
+{
+	struct disk_space space = { 0 };
+
+	file_system_type = type;
+	assert_true(disk_space_measure("blocks", &space));
+	return space.free;
+}
+
+TEST(a_network_or_fuse_file_system_that_reports_no_free_inode_is_not_full)
+{
+	assert_int_equal(600, free_without_inodes_on(FUSE_SUPER_MAGIC));
+	assert_int_equal(600, free_without_inodes_on(NFS_SUPER_MAGIC));
+	assert_int_equal(0, free_without_inodes_on(EXT4_SUPER_MAGIC));
 }
