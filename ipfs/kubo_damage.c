@@ -98,7 +98,7 @@ int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct er
 	is_new = !entry && list->n < KUBO_DAMAGE_MAX && cid->len <= KUBO_DAMAGE_CID_MAX;
 	if (is_new) {
 		entry = &list->entries[list->n++];
-		*entry = (struct kubo_damage){ .cid_len = cid->len };
+		*entry = (struct kubo_damage){ .number = ++list->last_number, .cid_len = cid->len };
 		memcpy(entry->cid, cid->bytes, cid->len);
 	}
 	if (entry) {
@@ -232,6 +232,22 @@ bool kubo_damage_at(size_t index, struct kubo_damage *ret)
 		*ret = list->entries[index];
 	pthread_mutex_unlock(&lock);
 	return exists;
+}
+
+bool kubo_damage_after(uint64_t number, struct kubo_damage *ret)
+{
+	const struct kubo_damage_list *list = kubo_damage_list();
+	const struct kubo_damage *next = NULL;
+
+	pthread_mutex_lock(&lock);
+	for (const struct kubo_damage *entry = list->entries; entry < list->entries + list->n;
+	     entry++)
+		if (entry->number > number && (!next || entry->number < next->number))
+			next = entry;
+	if (next)
+		*ret = *next;
+	pthread_mutex_unlock(&lock);
+	return next != NULL;
 }
 
 struct kubo_damage_counts kubo_damage_counts(void)

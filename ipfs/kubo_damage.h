@@ -40,6 +40,7 @@ struct kubo_damage {
 	enum kubo_damage_kind kind;
 	/* The monotonic time at which the block got its kind, or was last found to be missing. */
 	int64_t found_ms;
+	uint64_t number;   /* The first block that the process has listed has the number 1. */
 	bool is_abandoned; /* A copy that has needed the block is gone. */
 	uint16_t cid_len;
 	uint8_t cid[KUBO_DAMAGE_CID_MAX];
@@ -54,7 +55,7 @@ struct kubo_damage_counts {
 struct kubo_damage_list {
 	struct kubo_damage entries[KUBO_DAMAGE_MAX];
 	size_t n;
-	uint64_t n_healed;
+	uint64_t n_healed, last_number;
 	char words[KUBO_DAMAGE_WORDS_MAX]; /* Kubo's last error for an unreadable block */
 	atomic_bool lacks_verify_drop;     /* Kubo is older than KUBO_VERSION_VERIFY_DROP. */
 };
@@ -94,6 +95,9 @@ int kubo_damage_find(const struct cid *cid, struct err *e);
 
 /* Copies the entry @index of the list to @ret. Returns false if the list is shorter. */
 bool kubo_damage_at(size_t index, struct kubo_damage *ret);
+
+/* Copies the entry with the lowest number above @number to @ret. Returns false if there is none. */
+bool kubo_damage_after(uint64_t number, struct kubo_damage *ret);
 
 /* Copies the CID of @damage to @ret. */
 void kubo_damage_cid(const struct kubo_damage *damage, struct cid *ret);

@@ -543,6 +543,7 @@ static void on_job_done(uv_work_t *work, int cancelled)
 
 	job->is_running = false;
 	kubo->n_jobs--;
+	kubo_walk_note_damage(job);
 	list_each_entry_safe (struct step, step, &job->steps, link) {
 		if (call->status < 0)
 			free_step(step);

@@ -62,6 +62,7 @@ void kubo_walk_run_job(uv_work_t *work)
 	size_t n = 0;
 
 	kubo_walk_store_entries(job);
+	kubo_walk_look_up_damage(job);
 	list_each_entry (struct step, step, &job->steps, link) {
 		struct cid *cid = &files[n].cid;
 

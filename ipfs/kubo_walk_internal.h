@@ -51,6 +51,9 @@ struct job {
 	uv_work_t work;
 	struct list steps;
 	struct buf entries; /* struct subtree_entry, which the job stores first */
+	/* The job has looked up the listed damage up to this number, with this result. */
+	uint64_t last_damage;
+	bool damage_has_entry;
 	bool is_running;
 	struct walk_call *owner;
 };
@@ -184,6 +187,13 @@ void kubo_walk_note_cover(const struct step *step, bool is_pinned);
 
 /* Records that the entry of @step takes the place of its subtree. */
 void kubo_walk_use_entry(struct step *step);
+
+/* Looks for entries of the blocks that were newly listed as damaged, on the thread of @job. Any
+ * reader can list a block, and a walk that skips its parent would never meet it. */
+void kubo_walk_look_up_damage(struct job *job);
+
+/* Tells the memory the result, before the walk uses any entry that @job has found. */
+void kubo_walk_note_damage(const struct job *job);
 
 /* Tells the memory that the block of @step is or was wrong or lost. */
 void kubo_walk_doubt_entries(const struct step *step);

@@ -145,6 +145,41 @@ void kubo_walk_use_entry(struct step *step)
 		call->result.hashed_ns = step->entry.hashed_ns;
 }
 
+/* ---- damage ---- */
+
+void kubo_walk_look_up_damage(struct job *job)
+{
+	const struct walk_call *call = job->owner;
+	struct subtrees *subtrees = call->opt.memory.subtrees;
+	struct kubo_damage damage;
+
+	if (!subtrees)
+		return;
+	job->damage_has_entry = false;
+	if (job->last_damage < atomic_load(&subtrees->noted_damage))
+		job->last_damage = atomic_load(&subtrees->noted_damage);
+	while (kubo_damage_after(job->last_damage, &damage)) {
+		struct subtree_entry entry = { .cover = 0 };
+		struct cid cid;
+
+		kubo_damage_cid(&damage, &cid);
+		entry.key = subtree_key_of(&cid);
+		job->damage_has_entry |= subtrees_get(subtrees, call->epoch, &entry);
+		job->last_damage = damage.number;
+	}
+}
+
+void kubo_walk_note_damage(const struct job *job)
+{
+	struct subtrees *subtrees = job->owner->opt.memory.subtrees;
+
+	if (!subtrees || !is_current(job->owner) ||
+	    job->last_damage <= atomic_load(&subtrees->noted_damage))
+		return;
+	atomic_store(&subtrees->noted_damage, job->last_damage);
+	subtrees_note_damage(subtrees, job->damage_has_entry);
+}
+
 /* A known hole is no news, unless it has an entry. A walk from
  * an earlier epoch cannot see the present entries. */
 void kubo_walk_doubt_entries(const struct step *step)

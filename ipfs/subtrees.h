@@ -43,8 +43,12 @@ struct subtrees_epoch {
 	uint64_t number, salt;
 };
 
-/* The fields are private. */
+/* The fields are private, except for the first. */
 struct subtrees {
+	/* Walks have noted the listed damage up to this number (kubo_damage.h). Jobs read it too.
+	 */
+	_Atomic uint64_t noted_damage;
+
 	_Atomic uint64_t epoch;
 	uint64_t salt;
 	atomic_bool has_failed;

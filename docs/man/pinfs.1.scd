@@ -352,11 +352,11 @@ copy, it shows that earlier time. Checks have these limits:
 
 *Scrub.* Each peer hashes all its copies at *scrub_interval*, by default every
 30 days, and first within a week. A scrub begins with the copies that were never
-hashed. It reads a block once, however many pins and versions share it. For
-that, the cache _verified-subtrees_ in the data folder takes up to about 100
-bytes for each block. A scrub normally rests four times as long as it works, or
-longer for *scrub_bytes_per_second*, and continues after a restart. _ipfs/scrub_
-shows and starts it.
+hashed. It reads a block once, however many pins and versions share it, unless
+copies are damaged or the disk is nearly full. The cache _verified-subtrees_ in
+the data folder takes up to about 100 bytes for each block. A scrub normally
+rests four times as long as it works, or longer for *scrub_bytes_per_second*,
+and continues after a restart. _ipfs/scrub_ shows and starts it.
 
 *Damaged blocks.* *pinfs* hashes each block that it reads, builds no version on
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the

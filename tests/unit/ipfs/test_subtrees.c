@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include "ipfs/kubo_damage.h"
 #include "ipfs/subtrees.h"
 #include "tests/unit/ipfs/kubo_walk_fixture.h"
 
@@ -305,6 +306,28 @@ MEMORY_TEST(damage_in_a_remembered_block_ends_the_entries_above_it)
 	handover.memory.since_ns = INT64_MAX;
 	assert_int_equal(-EIO, walk_with(handover).status);
 	assert_int_equal(1, scrub(root).n_bad);
+}
+
+MEMORY_TEST(a_new_copy_inherits_no_damage_that_any_reader_has_listed)
+{
+	struct node *old = stored(sample()), *new = stored(FOLDER(old)), *leaf = tree_leaf(0);
+
+	check(old);
+	lose(leaf);
+	leaf->is_bad = true;
+	kubo_damage_add(&leaf->cid, KUBO_DAMAGE_MISSING, NULL);
+	assert_int_equal(1, check(new).n_bad);
+}
+
+MEMORY_TEST(listed_damage_without_an_entry_ends_only_the_covers_and_only_once)
+{
+	struct node *root = stored(sample());
+
+	check(root);
+	kubo_damage_add(&tree_leaf(99)->cid, KUBO_DAMAGE_WRONG, NULL);
+	assert_false(check(root->children[0]).has_used_entries);
+	assert_int_equal(0, scrub(root).bytes);
+	assert_int_equal(0, check(root).bytes);
 }
 
 MEMORY_TEST(nothing_below_a_healed_block_is_skipped)
