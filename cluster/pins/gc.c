@@ -15,7 +15,6 @@
 #include "util/log.h"
 
 #define STALLED_MS 10000 /* A collection starts if no awaited unpin has ended for this time. */
-#define UNPINS_SEARCHED 256
 
 static const struct record_choice unallocated = { .is_unallocated = true };
 
@@ -23,7 +22,7 @@ struct gc_requests {
 	struct list waiting; /* struct gc_request */
 };
 
-/* A request that waits for unpins, or is about to end records. */
+/* A request that has ended records, or is about to. */
 struct gc_request {
 	struct list link;
 	struct tracker_batch batch;
@@ -81,15 +80,6 @@ void gc_tick(struct cluster *cluster)
 	}
 }
 
-static void begin_waiting(struct gc_request *request)
-{
-	struct cluster *cluster = request->rq->cluster;
-
-	request->progress_ms = clock_mono_ms();
-	list_add_tail(&cluster->gc_requests->waiting, &request->link);
-	gc_tick(cluster);
-}
-
 /* Runs on the writer's thread. */
 static int end_records(struct store_txn *txn, struct tracker_batch *batch)
 {
@@ -106,6 +96,7 @@ static int end_records(struct store_txn *txn, struct tracker_batch *batch)
 static void on_records_ended(struct tracker_batch *batch, int status)
 {
 	struct gc_request *request = container_of(batch, struct gc_request, batch);
+	struct cluster *cluster = request->rq->cluster;
 
 	if (status < 0) {
 		log_warn("could not end the records of removed versions: %s; repeat the garbage "
@@ -113,7 +104,9 @@ static void on_records_ended(struct tracker_batch *batch, int status)
 			 strerror(-status));
 		request->end = 0;
 	}
-	begin_waiting(request);
+	request->progress_ms = clock_mono_ms();
+	list_add_tail(&cluster->gc_requests->waiting, &request->link);
+	gc_tick(cluster);
 }
 
 static bool has_records_to_end(struct cluster *cluster)
@@ -178,57 +171,18 @@ static void collect_after_unpins(struct cluster_request *rq)
 	end_gc(rq, r);
 }
 
-/* Finds the entries of the unpin queue that a running collection delays, and so cannot free.
- * Returns whether there are any. */
-static bool find_delayed_unpins(struct cluster *cluster, uint64_t *ret_first, uint64_t *ret_end)
-{
-	struct unpin_row row = { .sequence = 0 };
-	struct store_txn *txn;
-	bool found = false;
-
-	if (!tracker_is_collecting(cluster->tracker) || tracker_unpin_refusal(cluster->tracker) ||
-	    store_read(cluster->opt.store, &txn) < 0)
-		return false;
-	for (int i = 0; !found && i < UNPINS_SEARCHED && unpin_next(txn, row.sequence, &row) == 0;
-	     i++)
-		found = !unpin_is_temporary(&row) && row.attempts == 0;
-	*ret_first = row.sequence;
-	*ret_end = store_info(txn)->next_serial;
-	store_read_end(txn);
-	return found;
-}
-
-/* Lets an early collection give way to the unpins from @first on and below @end, and then collects.
- */
-static void unpin_and_collect(struct cluster_request *rq, uint64_t first, uint64_t end)
-{
-	struct gc_request *request = malloc(sizeof(*request));
-
-	if (!request) {
-		request_end(rq, -ENOMEM);
-		return;
-	}
-	*request = (struct gc_request){
-		.rq = rq, .collect = collect_after_unpins, .first = first, .end = end
-	};
-	begin_waiting(request);
-}
-
 void gc_start(struct cluster_request *rq)
 {
 	struct cluster *cluster = rq->cluster;
-	uint64_t first, end;
 	int r;
 
 	if (!cluster->tracker) {
 		end_gc(rq, err_set(&rq->error, -EROFS, "this peer runs offline, without Kubo"));
 		return;
 	}
-	r = tracker_check_gc(cluster->tracker, &rq->error);
+	r = tracker_admit_gc(cluster->tracker, &rq->error);
 	if (r == 0 && has_records_to_end(cluster))
 		free_records(rq, collect_after_unpins);
-	else if (r == 0 && find_delayed_unpins(cluster, &first, &end))
-		unpin_and_collect(rq, first, end);
 	else
 		end_gc(rq, r < 0 ? r : tracker_gc(cluster->tracker, NULL, &rq->error));
 }

@@ -277,8 +277,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	space->gc.is_running = false;
 	pthread_mutex_unlock(&tracker->lock);
 	note_gc_end(tracker, gave_way);
-	if (space->gc.is_next_requested) {
-		space->gc.is_next_requested = false;
+	if (!list_empty(&space->gc.waiting)) {
 		list_move_all(&space->gc.waiting, &space->gc.watches);
 		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, &failed);
 	}
@@ -300,15 +299,6 @@ static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
 		    "ones below them: run `%s` first, which " KUBO_DAMAGE_HARM,
 		    kubo_damage_command(true));
 	return 0;
-}
-
-int tracker_check_gc(const struct tracker *tracker, struct err *e)
-{
-	const struct repo_gc *gc = &tracker->space.gc;
-
-	if (gc->is_running && (!gc->is_early || gc->is_next_requested))
-		return err_set(e, -EBUSY, "Kubo is already collecting garbage");
-	return check_gc_is_safe(tracker, e);
 }
 
 static void start_rescue(struct tracker *tracker);
@@ -420,16 +410,14 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 
 /* ---- requests ---- */
 
-/* Makes a requested collection follow the running one. @watch may be NULL. */
-static void request_next(struct tracker *tracker, struct tracker_gc_watch *watch)
+int tracker_admit_gc(struct tracker *tracker, struct err *e)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
-	gc->is_next_requested = true;
-	if (watch)
-		list_add_tail(&gc->waiting, &watch->item);
-	if (gc->is_early)
-		cancel(tracker, GC_GIVES_WAY);
+	if (!gc->is_running)
+		return check_gc_is_safe(tracker, e);
+	gc->is_early = false;
+	return err_set(e, -EBUSY, "Kubo is already collecting garbage");
 }
 
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
@@ -443,16 +431,11 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 			list_add_tail(&gc->watches, &watch->item);
 		return r;
 	}
-	r = watch ? 0 : tracker_check_gc(tracker, e);
-	if (r < 0)
-		return r;
-	/* A watch needs all keys, and the steps before the call differ for a request. */
-	if (watch || !gc->call || gc->cancellation != GC_NOT_CANCELLED) {
-		request_next(tracker, watch);
-	} else {
-		gc->is_early = false;
-		gc->occasion = RESCUE_BEFORE_REQUESTED_GC;
-	}
+	if (!watch)
+		return tracker_admit_gc(tracker, e);
+	list_add_tail(&gc->waiting, &watch->item);
+	if (gc->is_early)
+		cancel(tracker, GC_GIVES_WAY);
 	return 0;
 }
 
@@ -462,7 +445,6 @@ void tracker_gc_cancel(struct tracker *tracker)
 
 	if (!gc->is_running)
 		return;
-	gc->is_next_requested = false;
 	gc->cancellation = GC_IS_INTERRUPTED;
 	list_move_all(&gc->waiting, &gc->watches);
 	cancel_steps(tracker);

@@ -44,7 +44,6 @@ struct repo_gc {
 	bool is_early; /* see room.h */
 	enum gc_cancellation cancellation;
 	atomic_bool has_waiter;       /* see tracker_note_gc_waiter */
-	bool is_next_requested;       /* A requested collection follows the running one. */
 	bool is_postponed;            /* the last result of room_is_postponed */
 	bool has_record;              /* The schedule is worth a record (gc_record.h). */
 	struct room recorded;         /* the schedule in that record */

@@ -568,16 +568,16 @@ struct tracker_gc_watch {
  * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. It interrupts the
  * running fetches, and first restores the pins that Kubo has lost. Returns 0, -EIO with the reason
  * in @e while Kubo has a damaged block that could make it delete intact ones, or another -errno. If
- * an early collection (room.h) is running, it becomes the requested one, or gives way to it. If any
- * other one is running, the effect depends on @watch:
- *   - Without @watch, the function returns -EBUSY.
+ * a collection is running, the effect depends on @watch:
+ *   - Without @watch, the function returns -EBUSY. An early collection (room.h) then counts as
+ *     requested, and so no longer gives way.
  *   - With @watch, it schedules a second collection, which removes what has become garbage
- *     meanwhile. @watch observes only that second collection.
+ *     meanwhile. @watch observes only that second collection. An early one gives way to it.
  */
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e);
 
-/* Returns the error with which tracker_gc would refuse a collection without a watch, or 0. */
-int tracker_check_gc(const struct tracker *tracker, struct err *e);
+/* Works like tracker_gc without a watch, but returns 0 in place of starting a collection. */
+int tracker_admit_gc(struct tracker *tracker, struct err *e);
 
 /* Returns whether automatic collections wait, because Kubo has lost pins. Unpinning
  * then frees no space. Any thread may call it. */

@@ -92,7 +92,7 @@ restart_without_the_record() {
 	wait_for 30 jq -e '.. | select(.pinned? >= 2)' "$M/status/summary"
 	restart_without_the_record
 	wait_for 30 kubo_collects
-	echo 1 >"$M/ipfs/gc"
+	refused "Device or resource busy" tee "$M/ipfs/gc" <<<1
 	touch "$M/pins/$(cid_of waiting).json"
 	wait_for 30 grep -E 'collecting garbage for ([5-9]|[0-9]{2,}) s' "$M/health/problems"
 

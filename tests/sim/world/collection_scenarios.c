@@ -1,7 +1,7 @@
 /* Scenarios in which the collections of a lone holder take long. */
+#include <errno.h>
 #include <string.h>
 
-#include "cluster/pins/change.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
@@ -130,11 +130,12 @@ static void a_write_to_ipfs_gc_makes_an_early_collection_a_requested_one(void)
 {
 	share_a_folder(1);
 	begin_collection_at(EARLY_PERCENT);
-	free_space(alice);
+	if (files_request(alice, cluster_request_new(CLUSTER_GC)) != -EBUSY)
+		wrong("the write was not refused as busy");
 	expect_it_to_finish_despite_a_pin();
 }
 
-static void a_write_to_ipfs_gc_frees_a_removed_folder_despite_an_early_collection(void)
+static void a_second_write_to_ipfs_gc_frees_a_removed_folder_after_an_early_collection(void)
 {
 	struct cid plan;
 
@@ -143,29 +144,12 @@ static void a_write_to_ipfs_gc_frees_a_removed_folder_despite_an_early_collectio
 	unpin_all(alice);
 	settle();
 	begin_collection_at(EARLY_PERCENT);
-	free_space(alice);
-	wait_for(COLLECTION_TIME + MINUTE);
+	for (int i = 0; i < 2; i++) {
+		free_space(alice);
+		wait_for(COLLECTION_TIME + MINUTE);
+	}
 	if (node_block(node_of(alice), &plan))
 		wrong("the removed folder still takes space");
-}
-
-static void a_write_to_ipfs_gc_frees_what_was_unpinned_during_an_early_collection(void)
-{
-	struct cluster_request *rq = cluster_change_new(1);
-
-	need(rq);
-	set_up_cluster(1);
-	store_garbage();
-	cid_copy(&rq->items[0].pin.cid, &garbage);
-	need(files_request(alice, rq) == 0);
-	wait_for(MINUTE);
-	need(node_find_pin(node_of(alice), &garbage));
-	begin_collection_at(EARLY_PERCENT);
-	unpin_all(alice);
-	free_space(alice);
-	wait_for(COLLECTION_TIME + MINUTE);
-	if (node_block(node_of(alice), &garbage))
-		wrong("the removed pin still takes space");
 }
 
 static void a_client_that_awaits_its_collection_does_not_wait_for_an_early_one(void)
@@ -312,8 +296,7 @@ const struct scenario collection_scenarios[] = {
 	SCENARIO(a_collection_that_gave_way_begins_again_when_it_is_urgent),
 	SCENARIO(a_collection_that_has_become_urgent_does_not_give_way),
 	SCENARIO(a_write_to_ipfs_gc_makes_an_early_collection_a_requested_one),
-	SCENARIO(a_write_to_ipfs_gc_frees_a_removed_folder_despite_an_early_collection),
-	SCENARIO(a_write_to_ipfs_gc_frees_what_was_unpinned_during_an_early_collection),
+	SCENARIO(a_second_write_to_ipfs_gc_frees_a_removed_folder_after_an_early_collection),
 	SCENARIO(a_client_that_awaits_its_collection_does_not_wait_for_an_early_one),
 	SCENARIO(a_restart_without_changes_causes_no_collection_whatever_the_clock_says),
 	SCENARIO(an_urgent_collection_that_a_stop_has_interrupted_follows_the_next_start),
