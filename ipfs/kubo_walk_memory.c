@@ -53,7 +53,7 @@ void kubo_walk_begin_memory(struct walk_call *call)
 
 bool kubo_walk_has_last_entries(struct walk_call *call)
 {
-	struct subtree_entry *postponed = (struct subtree_entry *)call->postponed.data;
+	struct subtree_entry *postponed = (void *)call->postponed.data;
 
 	if (call->postponed.len > 0 && call->walk.is_verified && call->walk.verified) {
 		for (size_t i = 0; i < call->postponed.len / sizeof(*postponed); i++)
@@ -66,7 +66,7 @@ bool kubo_walk_has_last_entries(struct walk_call *call)
 
 void kubo_walk_store_entries(struct job *job)
 {
-	const struct subtree_entry *entries = (const struct subtree_entry *)job->entries.data;
+	const struct subtree_entry *entries = (const void *)job->entries.data;
 	const struct walk_call *call = job->owner;
 
 	for (size_t i = 0; i < job->entries.len / sizeof(*entries); i++)
