@@ -242,6 +242,14 @@ static bool is_gc_failure(const struct repo_gc *gc, int status)
 	       !kubo_monitor_is_connection_error(status);
 }
 
+/* Returns whether Kubo has ended during the call. Kubo sends nothing while it marks, so libcurl may
+ * take the closed connection for a stale one, and report that the next one was refused. */
+static bool has_lost_kubo(const struct repo_gc *gc, int status)
+{
+	return status == -ECONNRESET || (kubo_monitor_is_connection_error(status) &&
+					 clock_mono_ms() >= gc->began_ms + GC_NOTICED_MS);
+}
+
 /* Keeps the error @e that has ended the collection. The caller has locked tracker.lock. */
 static void keep_error(struct repo_gc *gc, int status, const struct err *e)
 {
@@ -252,7 +260,7 @@ static void keep_error(struct repo_gc *gc, int status, const struct err *e)
 		gc->failure = *e;
 	if (gc->call && status == -ETIMEDOUT)
 		gc->cause = GC_CAUSE_TIMEOUT;
-	else if (gc->call && status == -ECONNRESET)
+	else if (gc->call && has_lost_kubo(gc, status))
 		gc->cause = GC_CAUSE_KUBO_ENDED;
 }
 
