@@ -139,7 +139,7 @@ problems_are() {
 	jq -e '.[0].facts.paths | sort == ["files/docs/film", "files/docs/letter", "files/docs/tax"]' "$M/health/problems.json"
 	cp "$M/status/damaged" damaged
 	restart -o offline
-	diff damaged "$M/status/damaged"
+	diff <(sort damaged) <(sort "$M/status/damaged") # Each check lists the holes as it finds them.
 	restart
 	for name in 3 2 1; do
 		wait_for 30 jq -e ".[].facts | select(.files == $name).path" "$M/health/problems.json"
