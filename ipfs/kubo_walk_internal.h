@@ -77,7 +77,8 @@ struct walk_call {
 	/* The moments (subtrees_moment) of the start, and of the running question about a cover or
 	 * 0. */
 	uint64_t began_at, asked_at;
-	/* struct subtree_entry: those for the next job, and those that wait for walk.is_verified */
+	/* Both are arrays of struct subtree_entry. The next job stores @entries, and @postponed
+	 * waits for walk.is_verified. */
 	struct buf entries, postponed;
 	bool has_lost_postponed;
 

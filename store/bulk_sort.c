@@ -13,8 +13,8 @@
 /* While a run is sorted, it consists of groups. The groups are in their final order, but the
  * entries within a group may not be. */
 struct sort_entry {
-	/* The first bytes of the key behind those that its whole group shares, as an integer with
-	 * the same order. */
+	/* This integer has the first bytes of the key after the common prefix of its group, and
+	 * sorts as they do. */
 	uint64_t prefix;
 	uint64_t value;
 	uint32_t at; /* offset of the key in sorter.keys */

@@ -162,7 +162,7 @@ static bool take_cid(struct cursor *cursor, struct cid *ret)
 		return cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 0;
 	if (text.p[0] != 'b')
 		return false;
-	/* Of the digits of base32, only capital letters lack this bit. */
+	/* Capital letters are the only digits of base32 that lack this bit. */
 	for (size_t i = 0; i < text.n; i++)
 		lower_case &= (uint8_t)text.p[i];
 	return lower_case && cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 1;

@@ -54,7 +54,7 @@ static void hash_blocks(struct window_blocks *blocks, struct pack_entry entry, s
 	cid_block_check_many(blocks->checks, blocks->n);
 }
 
-/* Replaces the blocks of @window by those that begin with @copy, if that is worth it. */
+/* Fills @window with @copy and the blocks after it, if reading ahead is worthwhile. */
 static void read_ahead(struct pack_window *window, struct archive_job *job, int fd,
 		       uint64_t pack_size, const struct cid *cid, const struct block_row *copy)
 {

@@ -1,6 +1,6 @@
 /*
  * Searches the names below a folder of files/. A name matches if it contains each word of the text.
- * If too many match, those that contain the text in one piece are preferred.
+ * If too many names match, the search prefers names that contain the text in one piece.
  */
 #include <errno.h>
 #include <string.h>

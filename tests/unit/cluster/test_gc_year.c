@@ -26,7 +26,7 @@ struct household {
 
 struct model {
 	struct room room;
-	int64_t began_ms; /* of the running collection, or 0 */
+	int64_t began_ms; /* It is 0 unless a collection is running. */
 	bool pin_waits;
 	int64_t collecting_ms, waiting_ms;
 };
