@@ -330,7 +330,8 @@ static void read_group(const struct path *repository, struct kubo_disk_block *bl
 		if (block->status == 0)
 			block->status =
 			    kubo_damage_note_check(&block->cid, checks[n_noted++].is_damaged, NULL);
-		if (block->status != -EIO)
+		block->was_damaged = block->status == -EIO;
+		if (!block->was_damaged)
 			continue;
 		free(block->data);
 		block->data = NULL;

@@ -67,7 +67,8 @@ int kubo_disk_read_or_discard(const struct path *repository, const struct cid *c
 struct kubo_disk_block {
 	struct cid cid;
 	int status;
-	uint8_t *data; /* NULL unless @status is 0 */
+	bool was_damaged; /* Its file had wrong bytes, and may have been discarded. */
+	uint8_t *data;    /* NULL unless @status is 0 */
 	size_t n;
 };
 

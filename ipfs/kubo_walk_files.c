@@ -41,7 +41,9 @@ static void take_file(struct step *step, const struct kubo_disk_block *file,
 	step->status = file->status;
 	step->data = file->data;
 	step->n = file->n;
-	step->was_lost = step->status == -ENOENT && kubo_damage_find(cid, NULL) < 0;
+	/* Another request can heal a block, and so remove it from the list, during this job. */
+	step->was_lost |= file->was_damaged || kubo_damage_find(cid, NULL) < 0;
+	step->was_lost &= step->status == -ENOENT;
 	if (!is_check(step->owner) || block->is_of_base || block->is_leaf)
 		return;
 	if (step->status < 0)
@@ -79,6 +81,7 @@ void kubo_walk_run_job(uv_work_t *work)
 		}
 		if (is_check(call) && !step->block->is_of_base)
 			kubo_disk_reload(&call->repository, cid);
+		step->was_lost = kubo_damage_find(cid, NULL) < 0;
 		readers[n++] = step;
 	}
 	kubo_disk_read_many(&call->repository, files, n);

@@ -260,6 +260,7 @@ static void read_many(const char *folder, int status_of_damaged)
 	kubo_disk_read_many(&repository, blocks, MANY);
 	for (size_t i = 0; i < MANY; i++) {
 		assert_int_equal(expected[i % FILE_STATES], blocks[i].status);
+		assert_int_equal(i % FILE_STATES == DAMAGED, blocks[i].was_damaged);
 		assert_int_equal(i % FILE_STATES == DAMAGED,
 				 kubo_damage_find(&blocks[i].cid, NULL) < 0);
 		if (i % FILE_STATES == INTACT) {

@@ -359,3 +359,36 @@ MEMORY_TEST(without_the_file_checks_read_everything)
 	assert_int_equal(root->size, scrub(root).bytes);
 	assert_true(subtrees_have_failed(&subtrees));
 }
+
+static bool heals_during_jobs;
+
+void real_read_many(const struct path *folder, struct kubo_disk_block *blocks,
+		    size_t n) __asm__("__real_kubo_disk_read_many");
+void read_many(const struct path *folder, struct kubo_disk_block *blocks,
+	       size_t n) __asm__("__wrap_kubo_disk_read_many");
+
+void read_many(const struct path *folder, struct kubo_disk_block *blocks, size_t n)
+{
+	real_read_many(folder, blocks, n);
+	for (size_t i = 0; heals_during_jobs && i < n; i++) {
+		if (blocks[i].status == 0)
+			continue;
+		store(tree_find(&blocks[i].cid));
+		kubo_damage_note_check(&blocks[i].cid, false, NULL);
+	}
+}
+
+MEMORY_TEST(a_block_that_another_request_heals_during_a_check_is_read_back)
+{
+	struct node *root = stored(sample()), *wrong = tree_leaf(0), *lost = tree_leaf(1);
+	uint64_t n_healed;
+
+	damage(wrong, "wrong");
+	lose(lost);
+	kubo_damage_add(&lost->cid, KUBO_DAMAGE_MISSING, NULL);
+	heals_during_jobs = true;
+	n_healed = scrub(root).n_healed;
+	heals_during_jobs = false;
+	assert_int_equal(2, n_healed);
+	assert_int_equal(root->n + root->children[0]->n + wrong->n + lost->n, scrub(root).bytes);
+}

@@ -98,6 +98,7 @@ WRAP("kubo_disk_read_many", void wrapped_read_many(const struct path *repository
 	for (struct kubo_disk_block *block = blocks; block < blocks + n; block++) {
 		block->data = NULL;
 		block->n = 0;
+		block->was_damaged = false; /* The list has it, since no job is interrupted here. */
 		block->status =
 		    wrapped_read_or_discard(repository, &block->cid, &block->data, &block->n);
 	}
