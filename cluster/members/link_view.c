@@ -1,5 +1,6 @@
 #include "cluster/members/link_view.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -179,10 +180,11 @@ static void add_relay_remedy(const struct link_view *view, const struct link_fau
 			     struct problems *problems)
 {
 	const struct peerid *needed[3] = { fault->from, fault->to };
+	const struct link_report *to = report_of(view, fault->to);
 	size_t n = 2;
 
-	if (!relay_is_safe(view->cluster) ||
-	    (fault->kind == LINK_KUBO && !report_of(view, fault->to)->is_given))
+	assert(to); /* Only a member that is up has a fault. */
+	if (!relay_is_safe(view->cluster) || (fault->kind == LINK_KUBO && !to->is_given))
 		return;
 	if (link_report_denies(report_of(view, fault->from), fault->to))
 		needed[n++] = common_member(view, fault);
