@@ -252,14 +252,6 @@ void blocks_send_requests(struct content *content)
 
 /* ---- Kubo's files ---- */
 
-/* Gives the disk all requests at once, so that their delays overlap. */
-static void read_together(const struct path *repository, struct kubo_disk_block *files, size_t n)
-{
-	for (size_t i = 0; n > 1 && i < n; i++)
-		kubo_disk_prefetch(repository, &files[i].cid);
-	kubo_disk_read_many(repository, files, n);
-}
-
 /* Reads up to READ_BLOCKS queued blocks from Kubo's files, and releases the lock meanwhile. For a
  * block that cannot be read, leave_disk continues the search. */
 static void read_from_disk(struct content *content)
@@ -288,7 +280,7 @@ static void read_from_disk(struct content *content)
 		disk = content->config ? kubo_disk_find(content->config, &repository)
 				       : KUBO_DISK_STOPPED;
 	if (disk != KUBO_DISK_NONE && content->config)
-		read_together(&repository, files, n);
+		kubo_disk_read_many(&repository, files, n);
 	else if (disk != KUBO_DISK_NONE)
 		for (size_t i = 0; i < n; i++)
 			offline_read_block(&content->offline, &files[i].cid, &files[i].data,

@@ -23,20 +23,33 @@
 #define GROUP_MAX (4 * SHA256_MANY) /* blocks that are hashed together */
 #define BLOCK_ENDING ".data"
 
-/* Reads the whole file @path into *@ret, which the caller frees. With @is_uncached, first drops the
- * file from the page cache. Returns 0, -EFBIG if it is larger than @max, or another -errno. */
-static int read_file(const char *path, off_t max, bool is_uncached, uint8_t **ret, size_t *ret_n)
+/* Returns a descriptor of @path, or -errno. With @is_uncached, drops the file from the page cache.
+ */
+static int open_file(const char *path, bool is_uncached)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	int r;
+
+	if (fd < 0)
+		return -errno;
+	r = is_uncached ? -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) : 0;
+	if (r == 0)
+		return fd;
+	close(fd);
+	return r;
+}
+
+/* Reads a whole file into *@ret, which the caller frees, and closes it. @fd is any result of
+ * open_file. Returns 0, -EFBIG if the file is larger than @max, or another -errno. */
+static int read_file(int fd, off_t max, uint8_t **ret, size_t *ret_n)
+{
 	uint8_t *data = NULL;
 	struct stat st;
 	int r;
 
 	if (fd < 0)
-		return -errno;
+		return fd;
 	r = fstat(fd, &st) < 0 ? -errno : 0;
-	if (r == 0 && is_uncached)
-		r = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	if (r == 0 && st.st_size > max)
 		r = -EFBIG;
 	if (r != 0)
@@ -119,7 +132,8 @@ enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_re
 	if (!kubo_disk_default(ret_repository))
 		return KUBO_DISK_NONE;
 	/* The file exists while Kubo runs. */
-	if (read_file(path_in(ret_repository->s, "api").s, API_MAX, false, &address, &n) < 0)
+	if (read_file(open_file(path_in(ret_repository->s, "api").s, false), API_MAX, &address,
+		      &n) < 0)
 		return would_listen(cfg, ret_repository) ? KUBO_DISK_STOPPED : KUBO_DISK_NONE;
 	matches = is_configured(cfg, (const char *)address, n);
 	free(address);
@@ -148,17 +162,26 @@ static int find_block_file(const struct path *repository, const struct cid *cid,
 	return r;
 }
 
-/* Works like kubo_disk_read, but leaves the hash to the caller. */
-static int read_unchecked(const struct path *repository, const struct cid *cid, uint8_t **ret,
-			  size_t *ret_n, struct err *e)
+static int open_block(const struct path *repository, const struct cid *cid, bool is_uncached)
 {
 	struct path file;
-	int r = find_block_file(repository, cid, &file);
+	const int r = find_block_file(repository, cid, &file);
 
-	if (r == 0)
-		r = read_file(file.s, KUBO_BLOCK_MAX, false, ret, ret_n);
+	return r < 0 ? r : open_file(file.s, is_uncached);
+}
+
+/* Works like kubo_disk_read, but leaves the hash to the caller. @fd is any result of open_block,
+ * and is closed. */
+static int read_unchecked(const struct path *repository, const struct cid *cid, int fd,
+			  uint8_t **ret, size_t *ret_n, struct err *e)
+{
+	const int r = read_file(fd, KUBO_BLOCK_MAX, ret, ret_n);
+	struct path file;
+
 	/* File systems report a wrong checksum of their own as EBADMSG. */
-	if (r == -EIO || r == -EBADMSG || (r == -EFBIG && kubo_disk_read_back_file(&file) == 1))
+	if (r == -EIO || r == -EBADMSG ||
+	    (r == -EFBIG && find_block_file(repository, cid, &file) == 0 &&
+	     kubo_disk_read_back_file(&file) == 1))
 		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
 	return r < 0 ? err_sys(e, r, "cannot read a block in %s", repository->s) : 0;
 }
@@ -168,7 +191,7 @@ int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t
 {
 	uint8_t *data = NULL;
 	size_t n = 0;
-	int r = read_unchecked(repository, cid, &data, &n, e);
+	int r = read_unchecked(repository, cid, open_block(repository, cid, false), &data, &n, e);
 
 	if (r == 0)
 		r = kubo_damage_check(cid, data, n, e);
@@ -186,40 +209,12 @@ int kubo_disk_compare(const struct path *repository, const struct cid *cid, cons
 {
 	uint8_t *stored = NULL;
 	size_t n_stored = 0;
-	struct path file;
-	int r = find_block_file(repository, cid, &file);
+	int r = read_file(open_block(repository, cid, false), KUBO_BLOCK_MAX, &stored, &n_stored);
 
-	if (r == 0)
-		r = read_file(file.s, KUBO_BLOCK_MAX, false, &stored, &n_stored);
 	if (stored && (n_stored != n || memcmp(stored, data, n) != 0))
 		r = -EIO;
 	free(stored);
 	return r;
-}
-
-static void begin_reading(const struct path *repository, const struct cid *cid, bool is_uncached)
-{
-	struct path file;
-	const int fd = find_block_file(repository, cid, &file) == 0
-			   ? open(file.s, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-			   : -1;
-
-	if (fd < 0)
-		return;
-	if (is_uncached)
-		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	posix_fadvise(fd, 0, KUBO_BLOCK_MAX, POSIX_FADV_WILLNEED);
-	close(fd);
-}
-
-void kubo_disk_prefetch(const struct path *repository, const struct cid *cid)
-{
-	begin_reading(repository, cid, false);
-}
-
-void kubo_disk_reload(const struct path *repository, const struct cid *cid)
-{
-	begin_reading(repository, cid, true);
 }
 
 int64_t kubo_disk_size(const struct path *repository, const struct cid *cid)
@@ -315,12 +310,24 @@ static void read_group(const struct path *repository, struct kubo_disk_block *bl
 {
 	struct cid_block_check checks[GROUP_MAX];
 	size_t n_read = 0, n_noted = 0;
+	int fds[GROUP_MAX];
 
-	for (struct kubo_disk_block *block = blocks; block < blocks + n; block++) {
+	/* The disk gets all requests at once, so that their delays overlap. */
+	for (size_t i = 0; i < n; i++) {
+		fds[i] = open_block(repository, &blocks[i].cid, blocks[i].is_uncached);
+		if (fds[i] >= 0 && n > 1)
+			posix_fadvise(fds[i], 0, KUBO_BLOCK_MAX, POSIX_FADV_WILLNEED);
+	}
+	for (size_t i = 0; i < n; i++) {
+		struct kubo_disk_block *block = &blocks[i];
+
+		if (fds[i] == -EMFILE ||
+		    fds[i] == -ENFILE) /* The earlier files are closed by now. */
+			fds[i] = open_block(repository, &block->cid, block->is_uncached);
 		block->data = NULL;
 		block->n = 0;
 		block->status =
-		    read_unchecked(repository, &block->cid, &block->data, &block->n, NULL);
+		    read_unchecked(repository, &block->cid, fds[i], &block->data, &block->n, NULL);
 		if (block->status == 0)
 			checks[n_read++] =
 			    (struct cid_block_check){ &block->cid, block->data, block->n };
@@ -372,7 +379,7 @@ int kubo_disk_read_back_file(const struct path *file)
 
 	if (!slash || !parse_block_name(slash + 1, &cid))
 		return 0;
-	r = read_file(file->s, READ_BACK_MAX, true, &data, &n);
+	r = read_file(open_file(file->s, true), READ_BACK_MAX, &data, &n);
 	if (r == 0)
 		r = cid_block_is_damaged(&cid, data, n);
 	free(data);

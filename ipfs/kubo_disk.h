@@ -63,9 +63,13 @@ bool kubo_disk_discard(const struct path *repository, const struct cid *cid);
 int kubo_disk_read_or_discard(const struct path *repository, const struct cid *cid, uint8_t **ret,
 			      size_t *ret_n);
 
-/* A block for kubo_disk_read_many. The caller sets @cid, and frees @data. */
+/* A block for kubo_disk_read_many. The caller sets the first two fields, and frees @data. */
 struct kubo_disk_block {
 	struct cid cid;
+	/* The file is first dropped from the page cache, which can show bytes that the disk has
+	 * lost. Only a synced file is dropped. */
+	bool is_uncached;
+
 	int status;
 	bool was_damaged; /* Its file had wrong bytes, and may have been discarded. */
 	uint8_t *data;    /* NULL unless @status is 0 */
@@ -75,13 +79,6 @@ struct kubo_disk_block {
 /* Does the same as kubo_disk_read_or_discard for each of the @n blocks, but hashes them together.
  * That is fastest for a multiple of SHA256_MANY blocks (types/sha256_many.h). */
 void kubo_disk_read_many(const struct path *repository, struct kubo_disk_block *blocks, size_t n);
-
-/* Lets the kernel begin to read the file of the block @cid, and does not wait for its bytes. */
-void kubo_disk_prefetch(const struct path *repository, const struct cid *cid);
-
-/* Drops the file of the block @cid from the page cache, and lets the kernel begin to read it from
- * the disk. The cache can show bytes that the disk has lost. Only a synced file is dropped. */
-void kubo_disk_reload(const struct path *repository, const struct cid *cid);
 
 /* Returns the size of the file of the block @cid, or -errno. */
 int64_t kubo_disk_size(const struct path *repository, const struct cid *cid);

@@ -79,8 +79,7 @@ void kubo_walk_run_job(uv_work_t *work)
 			step->n = step->block->size;
 			continue;
 		}
-		if (is_check(call) && !step->block->is_of_base)
-			kubo_disk_reload(&call->repository, cid);
+		files[n].is_uncached = is_check(call) && !step->block->is_of_base;
 		step->was_lost = kubo_damage_find(cid, NULL) < 0;
 		readers[n++] = step;
 	}

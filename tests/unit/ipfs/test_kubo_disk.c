@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
@@ -279,4 +280,17 @@ TEST_WITH(each_of_many_blocks_gets_the_result_that_it_would_get_alone, folder_ma
 	read_many(*state, -EIO);
 	folder_put(*state, "created-by-pinfs", "");
 	read_many(*state, -ENOENT);
+}
+
+TEST_WITH(many_blocks_are_read_with_few_free_descriptors, folder_make, folder_remove)
+{
+	const int first_free = dup(STDOUT_FILENO);
+	struct rlimit usual;
+
+	assert_int_equal(0, close(first_free));
+	assert_int_equal(0, getrlimit(RLIMIT_NOFILE, &usual));
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE,
+				      &(struct rlimit){ (rlim_t)first_free + 8, usual.rlim_max }));
+	read_many(*state, -EIO);
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &usual));
 }
