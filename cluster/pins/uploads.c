@@ -2,6 +2,10 @@
  * Each upload is recorded as an entry in the store's list of unpins that is not due yet.
  * uploads_end deletes the entry if the CID is allocated to this peer, and otherwise makes it due.
  * The tracker then unpins it, unless there is another reason to keep it (tracker/keep.h).
+ *
+ * While a new pin is queued, only the entry says that Kubo has its content. So it stays until the
+ * first attempt ends (pin_state_adopt_upload). If the pin moves to other peers before, the entry
+ * makes the content a handover copy.
  */
 #include "cluster/pins/uploads.h"
 
@@ -73,13 +77,16 @@ static int uploads_delete(struct store_txn *txn, const struct cid *cid)
 static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 			   const struct cid *cid)
 {
+	const unsigned reasons = keep_stored_reasons(cluster->tracker, txn, cid);
+	struct status_row status;
 	struct pin_row pin;
-	int r;
+	int r = pinset_find(txn, cid, &pin);
 
-	if (keep_stored_reasons(cluster->tracker, txn, cid) &
-	    (KEEP_ALLOCATED | KEEP_HANDOVER | KEEP_PART))
+	if (r == 0 && (reasons & KEEP_ALLOCATED) && status_get(txn, pin.serial, &status) == 0 &&
+	    status.status == STATUS_PIN_QUEUED && !status.was_pinned)
+		return 0;
+	if (reasons & (KEEP_ALLOCATED | KEEP_HANDOVER | KEEP_PART))
 		return uploads_delete(txn, cid);
-	r = pinset_find(txn, cid, &pin);
 	if (r == 0)
 		r = tracker_reclaim(txn, pin.serial);
 	else if (r == -ENOENT)

@@ -86,6 +86,16 @@ int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid)
 	return r < 0 ? r : checks_del(txn, cid);
 }
 
+int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum want want)
+{
+	struct unpin_row row;
+
+	/* The next start ends an entry that cannot be read now. */
+	if (want != WANT_RECURSIVE || unpin_find(txn, cid, &row) < 0 || !unpin_is_temporary(&row))
+		return 0;
+	return unpin_del(txn, row.sequence);
+}
+
 /* ---- what is required of Kubo ---- */
 
 static enum choice choice_of(const struct tracker *tracker, const struct pin *pin,

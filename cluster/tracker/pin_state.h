@@ -86,6 +86,10 @@ int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row 
 /* Deletes the check record and the holes of a copy that this peer no longer has. */
 int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid);
 
+/* Deletes the entry of an upload of @cid (cluster/pins/uploads.h) from the list of unpins, if there
+ * is one. Call it when a pin that requires @want gets the status pinned or pin_error. */
+int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum want want);
+
 /* Returns what the pin in @row requires of this peer's Kubo. Decodes the pin into @pin, which the
  * caller has initialized. */
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin);

@@ -33,6 +33,12 @@ void results_init(struct tracker *tracker)
 static int put_state(struct store_txn *txn, struct op *op, const struct status_row *old,
 		     struct status_row *row)
 {
+	const int r = row->status == STATUS_PINNED || row->status == STATUS_PIN_ERROR
+			  ? pin_state_adopt_upload(txn, &op->cid, op->want)
+			  : 0;
+
+	if (r < 0)
+		return r;
 	op->is_stored = true;
 	row->since_ns = clock_now_ns();
 	return pin_state_move(txn, op->serial, pin_state_of(old), row);

@@ -399,7 +399,8 @@ static int match_one(struct store_txn *txn, struct page *page, const struct cid 
 		return 0;
 	assert(page->n_changed < TRACKER_PAGE);
 	page->changed[page->n_changed++] = row.serial;
-	return pin_state_move(txn, row.serial, pin_state_of(&status), &pinned);
+	r = pin_state_adopt_upload(txn, cid, page->want);
+	return r < 0 ? r : pin_state_move(txn, row.serial, pin_state_of(&status), &pinned);
 }
 
 static int match_page(struct store_txn *txn, struct store_batch *batch)

@@ -1,6 +1,7 @@
 /* Scenarios in which machines choose their folders in status/keep. */
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/keeping.h"
+#include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -203,6 +204,34 @@ static void a_new_member_can_say_no_as_soon_as_it_shows_the_folder(void)
 	settle_choices();
 }
 
+static void await_heads(struct machine *machine, size_t n)
+{
+	struct buf heads = BUF_INIT(0);
+
+	for (unsigned i = 0; heads.len != n * sizeof(struct top); i++) {
+		need(i < 10000);
+		wait_for(SECOND / 50);
+		buf_reset(&heads);
+		files_list_heads(machine, &heads);
+	}
+	buf_deinit(&heads);
+}
+
+/* The result of bob's merge waits for its check while he still fetches alice's version. */
+static void no_frees_a_version_that_was_merged_here_and_not_checked_yet(void)
+{
+	share_a_folder(2);
+	commands_set_transfer_time(3 * SECOND);
+	save_large(alice, "trip/sub/film.mp4");
+	save(bob, "trip/train.txt");
+	await_heads(bob, 2);
+	stop(alice);
+	await_heads(bob, 1);
+	expect_accepted(bob, CHOICE_NO);
+	wait_for(STORE_TIME);
+	settle_choices();
+}
+
 const struct scenario choice_scenarios[] = {
 	SCENARIO(a_new_member_can_say_no_as_soon_as_it_shows_the_folder),
 	SCENARIO(no_frees_all_versions_here_and_leaves_the_history_of_the_others),
@@ -214,5 +243,6 @@ const struct scenario choice_scenarios[] = {
 	SCENARIO(one_collection_frees_a_version_that_was_replaced_after_its_handover),
 	SCENARIO(a_copy_that_has_missed_a_scrub_is_checked_before_it_is_handed_over),
 	SCENARIO(no_also_frees_a_version_that_a_lower_number_has_moved_away_before),
+	SCENARIO(no_frees_a_version_that_was_merged_here_and_not_checked_yet),
 	{ NULL, NULL, NULL },
 };
