@@ -4,6 +4,6 @@ store_lib = static_library('store',
   'increments.c', 'increments_append.c', 'increments_file.c', 'record_times.c', 'restore.c', 'running_time.c',
   'export_repaired.c', 'last_versions.c', 'lost.c', 'pinset_check.c', 'pinset_reindex.c', 'pinset_repair.c', 'pinset_scan.c', 'row_check.c', 'rows.c', 'salvage.c', 'sums.c',
   'parts.c', 'table.c', 'timeline.c', 'unpins.c', 'verify.c', 'writer.c',
-  dependencies: [types_dep, lmdb], include_directories: root_inc)
+  dependencies: [types_dep, lmdb], c_args: short_call_args, include_directories: root_inc)
 store_dep = declare_dependency(link_with: store_lib, include_directories: root_inc,
   dependencies: [types_dep, lmdb])

@@ -58,16 +58,20 @@ void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equ
 		row_set_changed(head, now_ns, same_time);
 }
 
-static void row_times(const struct pin_row_head *head, struct pin_row *ret)
+static int64_t changed_ns_of(const struct pin_row_head *head)
 {
-	int64_t begin = clock_ns_of(head->timestamp, 0),
-		end = clock_ns_of(head->timestamp, NS_PER_S - 1);
-	int64_t fraction = (head->flags >> FLAG_BITS) * NS_PER_S >> FRACTION_BITS;
-	int64_t changed = head->changed_s ? clock_ns_of(head->changed_s, fraction) : begin;
+	const int64_t fraction = (head->flags >> FLAG_BITS) * NS_PER_S >> FRACTION_BITS;
 
-	ret->changed_ns = ret->modified_ns = changed;
-	if (!(head->flags & PIN_ROW_SAME_TIME))
-		ret->modified_ns = clamp(changed, begin, end);
+	return head->changed_s ? head->changed_s * NS_PER_S + fraction
+			       : clock_ns_of(head->timestamp, 0);
+}
+
+static int64_t modified_ns_of(const struct pin_row_head *head)
+{
+	if (head->flags & PIN_ROW_SAME_TIME)
+		return changed_ns_of(head);
+	return clamp(changed_ns_of(head), clock_ns_of(head->timestamp, 0),
+		     clock_ns_of(head->timestamp, NS_PER_S - 1));
 }
 
 /* ---- reading ---- */
@@ -95,6 +99,8 @@ static int row_parse(const struct store_txn *txn, uint64_t serial, const MDB_val
 				 .kid = row.head.kid,
 				 .priority = row.head.priority,
 				 .timestamp = row.head.timestamp,
+				 .modified_ns = modified_ns_of(&row.head),
+				 .changed_ns = changed_ns_of(&row.head),
 				 .name = row.head.name,
 				 .document_len = row.head.document_len,
 				 .line_len = row.head.line_len,
@@ -103,7 +109,6 @@ static int row_parse(const struct store_txn *txn, uint64_t serial, const MDB_val
 				 .cid_len = row.head.cid_len,
 				 .value = row.body + row.head.cid_len,
 				 .value_len = row.body_len - row.head.cid_len };
-	row_times(&row.head, ret);
 	return 0;
 }
 

@@ -10,6 +10,8 @@
 #define SORTKEY_PLAIN_MAX 400
 #define SORTKEY_PREFIX 368
 
+_Static_assert(SORTKEY_MAX >= SORTKEY_PLAIN_MAX + 5, "a key has room for sortkey_encode");
+
 /* Five bytes have eight groups of five bits; adds 6 to each group, modulo 32. */
 static uint64_t shift_groups(uint64_t group)
 {
@@ -51,15 +53,12 @@ static size_t sortkey_encode(const uint8_t *data, size_t n, uint8_t out[SORTKEY_
 
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret)
 {
-	uint8_t key[SORTKEY_PLAIN_MAX + 5];
-	size_t len = sortkey_encode(cid, n, key);
+	const size_t len = sortkey_encode(cid, n, ret->bytes);
 
 	if (len <= SORTKEY_PLAIN_MAX) {
-		memcpy(ret->bytes, key, len);
 		ret->len = (uint16_t)len;
 		return;
 	}
-	memcpy(ret->bytes, key, SORTKEY_PREFIX);
 	hash_blake2b(ret->bytes + SORTKEY_PREFIX, 32, cid, n);
 	ret->len = SORTKEY_PREFIX + 32;
 }

@@ -124,10 +124,12 @@ size_t cid_format(const struct cid *cid, char out[CID_TEXT_MAX + 1])
 	/* Every CID fits, so the buffer never reallocates the caller's storage. */
 	struct buf text = { .data = (uint8_t *)out, .cap = CID_TEXT_MAX, .max = CID_TEXT_MAX };
 
-	if (cid_defined(cid) && cid_version(cid) == 0)
+	if (cid_defined(cid) && cid_version(cid) == 0) {
 		base58_encode(&text, cid->bytes, cid->len);
-	else if (cid_defined(cid) && buf_byte(&text, 'b') == 0)
+	} else if (cid_defined(cid)) {
+		out[text.len++] = 'b';
 		base32_lower_encode(&text, cid->bytes, cid->len);
+	}
 	out[text.len] = '\0';
 	return text.len;
 }

@@ -17,6 +17,7 @@ types_lib = static_library('types',
   'problem.c', 'problem_kinds.c', 'problem_text.c', 'problems/content.c', 'problems/files.c', 'problems/kubo.c',
   'problems/network.c', 'problems/peer.c',
   'unixfs_cursor.c', 'unixfs_index.c', 'unixfs_names.c', 'unixfs_write.c', 'version_info.c',
-  link_whole: sha256_lanes, dependencies: [util_dep, sodium, gnutls], include_directories: root_inc)
+  link_whole: sha256_lanes, dependencies: [util_dep, sodium, gnutls], c_args: short_call_args,
+  include_directories: root_inc)
 types_dep = declare_dependency(link_with: types_lib, include_directories: root_inc,
   dependencies: [util_dep, sodium, gnutls])

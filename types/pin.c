@@ -14,7 +14,9 @@
 /* Zeroes the first @n bytes, and the lengths of the CIDs, which are behind them. */
 static void clear(struct pin *pin, size_t n)
 {
-	memset(pin, 0, n);
+	static const struct pin zeros;
+
+	memcpy(pin, &zeros, n); /* For memset, gcc chooses an instruction that starts slowly. */
 #pragma GCC unroll 32
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
 		if (field->value.kind == MP_CID)

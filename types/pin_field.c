@@ -21,7 +21,7 @@ int pin_add(struct pin *pin, const struct pin_field *field, void **ret, struct e
 int pin_add_text(struct pin *pin, const struct pin_field *field, const char *text, size_t n,
 		 struct err *e)
 {
-	void *entry;
+	void *entry = NULL;
 	int r = pin_add(pin, field, &entry, e);
 
 	if (r < 0)

@@ -192,12 +192,31 @@ static PIN_INLINE int decode_text(const struct pb_field *field, struct pin_text 
 	return utf8_valid(field->p, field->n) ? 0 : -EBADMSG;
 }
 
+/* Returns whether @entry has the usual form: a key and then a value, each behind a tag and a length
+ * of one byte. */
+static PIN_INLINE bool split_short_metadata(const uint8_t *entry, size_t n, struct pin_meta *ret)
+{
+	const uint8_t *second;
+
+	if (n < 4 || n >= 0x80 || entry[0] != (1 << 3 | PB_BYTES) || entry[1] > n - 4)
+		return false;
+	second = entry + 2 + entry[1];
+	if (second[0] != (2 << 3 | PB_BYTES) || second[1] != n - 4 - entry[1])
+		return false;
+	*ret = (struct pin_meta){ .key = { (const char *)entry + 2, entry[1] },
+				  .value = { (const char *)second + 2, second[1] } };
+	return true;
+}
+
 static PIN_INLINE int decode_metadata(const struct pb_field *entry, struct pin_meta *ret)
 {
 	struct pb_reader reader = { entry->p, entry->p + entry->n };
 	struct pb_field field;
 	int more;
 
+	/* The four bytes around the texts are ASCII, so one check covers both texts. */
+	if (split_short_metadata(entry->p, entry->n, ret))
+		return utf8_valid(entry->p, entry->n) ? 0 : -EBADMSG;
 	*ret = (struct pin_meta){ 0 };
 	while ((more = next_field(&reader, &field)) > 0)
 		if (field.wire == PB_BYTES && (field.number == 1 || field.number == 2) &&

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "tests/lib/vectors.h"
+#include "types/pb_wire.h"
 #include "types/pin_json.h"
 #include "types/pin_pb.h"
 #include "util/varint.h"
@@ -341,4 +342,49 @@ TEST(extreme_numbers_survive)
 	assert_true(p.timestamp == INT64_MIN && p.expire_at == INT64_MAX);
 	pin_deinit(&p);
 	buf_deinit(&out);
+}
+
+/* Decodes a pin whose only field is the entry of metadata in @entry. */
+static int decode_entry(const uint8_t *entry, size_t n, struct buf *bytes, struct pin *ret)
+{
+	struct pb_writer writer = pb_writer_of(bytes);
+
+	pb_put_bytes(&writer, 10, entry, n);
+	pb_embed(&writer, 6, 0);
+	assert_int_equal(0, pb_end(&writer));
+	return pin_pb_decode(bytes->data, bytes->len, ret, NULL);
+}
+
+/* The first two bytes of @padded are an unknown field, which keeps the decoder off its shortcut. */
+static void check_same_without_padding(const uint8_t *padded, size_t n)
+{
+	struct buf bytes[2] = { 0 };
+	struct pin pins[2];
+	int r;
+
+	pin_init(&pins[0]);
+	pin_init(&pins[1]);
+	r = decode_entry(padded, n, &bytes[0], &pins[0]);
+	assert_int_equal(r, decode_entry(padded + 2, n - 2, &bytes[1], &pins[1]));
+	assert_true(r < 0 || pin_equal_but_time(&pins[0], &pins[1]));
+	for (int i = 0; i < 2; i++) {
+		pin_deinit(&pins[i]);
+		buf_deinit(&bytes[i]);
+	}
+}
+
+TEST(an_unknown_field_does_not_change_what_an_entry_of_metadata_means)
+{
+	static const uint8_t good[] = {
+		0x18, 0, 0x0a, 3, 'k', 0xc3, 0xa4, 0x12, 3, 0xc3, 0xb6, 'v'
+	};
+	uint8_t padded[CAP];
+
+	for (size_t at = 2; at < sizeof(good); at++)
+		for (unsigned byte = 0; byte < 256; byte++) {
+			memcpy(padded, good, sizeof(good));
+			padded[at] = (uint8_t)byte;
+			for (size_t n = at; n <= sizeof(good); n++)
+				check_same_without_padding(padded, n);
+		}
 }
