@@ -173,7 +173,6 @@ static int receive_libraft(struct raft_node *node, const struct peerid *from,
 {
 	const struct raft_server *member;
 
-	peerset_ask_readmission(node, from);
 	if (!node->core || node->core_stopping ||
 	    !folder_same_epoch(hello->cluster, node->peer.cluster)) {
 		raft_free(data);
@@ -202,6 +201,12 @@ static bool may_be_unknown_member(const struct raft_node *node, const struct pee
 		folder_same_epoch(hello->cluster, node->peer.cluster));
 }
 
+static bool is_state_of_leader(uint8_t kind, const uint8_t *body, size_t n)
+{
+	return kind == FRAME_STATE && n == sizeof(struct peer_state) &&
+	       body[offsetof(struct peer_state, role)] == RAFT_LEADER;
+}
+
 static int on_frame(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		    uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		    struct err *e)
@@ -220,6 +225,9 @@ static int on_frame(void *arg, const struct peerid *from, const struct transport
 	 * relay. */
 	if (kind == FRAME_STATE && n > 0 && may_be_unknown_member(node, from, hello))
 		peerset_note_partner(node, from);
+	/* An interrupted readmission can leave a spare, to which libraft sends nothing. */
+	if (!node->closing && (kind == FRAME_LIBRAFT || is_state_of_leader(kind, body, n)))
+		peerset_ask_readmission(node, from);
 	if (kind == FRAME_LIBRAFT && !node->closing)
 		return receive_libraft(node, from, hello, body, n, data, len, e);
 	raft_free(data);

@@ -570,8 +570,8 @@ void peerset_handle_accepted(struct raft_node *node, const uint8_t cluster[16]);
 void peerset_resolve_mutual_join(struct raft_node *node, const struct peerid *peer);
 
 /* Makes this peer ask @member for readmission if this peer has lost its log or was removed
- * (peerset.lost is set). Call it when @member sends a message of libraft, which shows that @member
- * still treats this peer as a member. */
+ * (peerset.lost is set). Call it when @member sends a message of libraft, or its status as the
+ * leader. Both show that @member still treats this peer as a member. */
 void peerset_ask_readmission(struct raft_node *node, const struct peerid *member);
 
 /* Resets this peer because it was removed from the cluster. The reset moves the peer's pins and log
