@@ -3,8 +3,8 @@
  * uploads_end deletes the entry if the CID is allocated to this peer, and otherwise makes it due.
  * The tracker then unpins it, unless there is another reason to keep it (tracker/keep.h).
  *
- * While a new pin is queued, only the entry says that Kubo has its content. So it stays until the
- * first attempt ends (pin_state_adopt_upload). If the pin moves to other peers before, the entry
+ * While a new pin is queued, only the entry says that Kubo has its content. So it stays until an
+ * attempt has found it (pin_state_adopt_upload). If the pin moves to other peers before, the entry
  * makes the content a handover copy.
  */
 #include "cluster/pins/uploads.h"
@@ -78,15 +78,14 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 			   const struct cid *cid)
 {
 	const unsigned reasons = keep_stored_reasons(cluster->tracker, txn, cid);
-	struct status_row status;
 	struct pin_row pin;
-	int r = pinset_find(txn, cid, &pin);
+	int r;
 
-	if (r == 0 && (reasons & KEEP_ALLOCATED) && status_get(txn, pin.serial, &status) == 0 &&
-	    status.status == STATUS_PIN_QUEUED && !status.was_pinned)
-		return 0;
+	if ((reasons & KEEP_ALLOCATED) && pin_state_is_untried(txn, cid))
+		return unpin_was_pinned(txn, cid) ? 0 : unpin_add_temporary(txn, cid);
 	if (reasons & (KEEP_ALLOCATED | KEEP_HANDOVER | KEEP_PART))
 		return uploads_delete(txn, cid);
+	r = pinset_find(txn, cid, &pin);
 	if (r == 0)
 		r = tracker_reclaim(txn, pin.serial);
 	else if (r == -ENOENT)

@@ -96,6 +96,14 @@ int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum wa
 	return unpin_del(txn, row.sequence);
 }
 
+bool pin_state_is_untried(const struct store_txn *txn, const struct cid *cid)
+{
+	struct status_row status;
+
+	return status_find(txn, cid, &status) == 0 && status.status == STATUS_PIN_QUEUED &&
+	       !status.was_pinned;
+}
+
 /* ---- what is required of Kubo ---- */
 
 static enum choice choice_of(const struct tracker *tracker, const struct pin *pin,

@@ -87,8 +87,12 @@ int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row 
 int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid);
 
 /* Deletes the entry of an upload of @cid (cluster/pins/uploads.h) from the list of unpins, if there
- * is one. Call it when a pin that requires @want gets the status pinned or pin_error. */
+ * is one. Call it when a pin that requires @want gets the status pinned, or a partial copy. */
 int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum want want);
+
+/* Returns whether the pin of @cid is queued and was never pinned, so that only the entry of an
+ * upload can say that Kubo has it. */
+bool pin_state_is_untried(const struct store_txn *txn, const struct cid *cid);
 
 /* Returns what the pin in @row requires of this peer's Kubo. Decodes the pin into @pin, which the
  * caller has initialized. */

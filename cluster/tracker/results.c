@@ -33,7 +33,8 @@ void results_init(struct tracker *tracker)
 static int put_state(struct store_txn *txn, struct op *op, const struct status_row *old,
 		     struct status_row *row)
 {
-	const int r = row->status == STATUS_PINNED || row->status == STATUS_PIN_ERROR
+	const int r = row->status == STATUS_PINNED ||
+			      (row->status == STATUS_PIN_ERROR && op->holes.has_findings)
 			  ? pin_state_adopt_upload(txn, &op->cid, op->want)
 			  : 0;
 
