@@ -289,6 +289,7 @@ static void remove_member(void)
 		wait_for(POLL_TIME);
 	}
 	shut_down(machine);
+	replace_last_server(alice, machine);
 }
 
 /* ---- the plan ---- */

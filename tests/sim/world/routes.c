@@ -104,9 +104,9 @@ void roam(struct machine *machine)
 		move_machine(machine, (unsigned)choose(1 + ROUTERS));
 }
 
-void replace_dead_server(struct machine *machine)
+void replace_last_server(struct machine *machine, const struct machine *removed)
 {
-	if (has_routers && !find_server(NULL))
+	if (has_routers && !find_server(removed))
 		move_machine(machine, NO_ROUTER);
 }
 

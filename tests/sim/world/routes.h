@@ -26,8 +26,8 @@ bool choose_routers(unsigned n);
  * of another server. */
 void roam(struct machine *machine);
 
-/* Makes @machine a server if the last one has died. */
-void replace_dead_server(struct machine *machine);
+/* Makes @machine a server if the last one has died, or is @removed, which may be NULL. */
+void replace_last_server(struct machine *machine, const struct machine *removed);
 
 /* Returns the member whose address a user gives to @machine: @usual if that can be dialled. */
 const struct machine *routes_find_entry(const struct machine *machine, const struct machine *usual);

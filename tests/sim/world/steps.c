@@ -713,7 +713,7 @@ void mend(struct machine *machine)
 	if (machine->is_disk_full)
 		set_disk_full(machine, false);
 	end_collection(machine);
-	replace_dead_server(machine);
+	replace_last_server(machine, NULL);
 	start(machine);
 	each_machine (other)
 		is_cut_off |= is_member(other) && network_is_cut(machine, other);
