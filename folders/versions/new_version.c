@@ -463,8 +463,7 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 struct merge_part {
 	struct cid cid;
 	char name[VERSION_VECTOR_NAME_MAX + 1];
-	/* Only a result has the following members. */
-	uint64_t size;
+	uint64_t size;                /* 0 for an input */
 	size_t vector_at, vector_len; /* a range of the bytes that follow the parts */
 };
 
@@ -518,6 +517,34 @@ static int check_pin(void *arg, const struct found *pin)
 	return 0;
 }
 
+static int read_vector(const struct new_merge *merge, size_t i, struct version_vector *ret)
+{
+	const uint8_t *vectors = (const uint8_t *)(merge->parts + merge->n_parts);
+	const struct merge_part *part = &merge->parts[i];
+
+	return version_vector_decode(vectors + part->vector_at, part->vector_len, ret);
+}
+
+/* Clears check->has_relative unless each input has a present relative. Heads that share only their
+ * name are separate folders until the merge, which must not bring back one that has gone. */
+static int check_inputs(const struct new_merge *merge, const struct superseding *in,
+			struct merge_check *check)
+{
+	struct version_vector input = { 0 };
+	int r = 0;
+
+	for (size_t i = merge->n_results; r == 0 && i < merge->n_parts; i++) {
+		struct checking checking = { .merge = &input };
+
+		r = read_vector(merge, i, &input);
+		if (r == 0)
+			r = each_concerned(merge, in, check_pin, &checking);
+		check->has_relative &= checking.check.has_relative;
+	}
+	version_vector_deinit(&input);
+	return r;
+}
+
 static int64_t borrowed_of(const struct store_txn *txn, const struct merge_part *input)
 {
 	struct version_info info = { .borrowed = 0 };
@@ -535,7 +562,6 @@ static int read_result(const struct new_merge *merge, size_t i, const struct sto
 		       struct version_change *ret, struct version_vector *ret_vector)
 {
 	const struct merge_part *result = &merge->parts[i], *own = &merge->parts[merge->n_results];
-	const uint8_t *vectors = (const uint8_t *)(merge->parts + merge->n_parts);
 	const int64_t borrowed = borrowed_of(txn, own);
 
 	*ret = (struct version_change){ .name = result->name,
@@ -551,7 +577,7 @@ static int read_result(const struct new_merge *merge, size_t i, const struct sto
 	for (size_t k = merge->n_results; k < merge->n_parts; k++)
 		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0 ||
 				borrowed_of(txn, &merge->parts[k]) != borrowed;
-	return version_vector_decode(vectors + result->vector_at, result->vector_len, ret_vector);
+	return read_vector(merge, i, ret_vector);
 }
 
 static int add_conflict_copy(const struct new_merge *merge, size_t i,
@@ -577,6 +603,8 @@ static int add_merge(const struct new_merge *merge, struct version_build *build)
 	struct checking checking = { .merge = build->vector };
 	int r = each_concerned(merge, &build->superseding, check_pin, &checking);
 
+	if (r == 0 && !merge->is_salvage)
+		r = check_inputs(merge, &build->superseding, &checking.check);
 	if (r < 0)
 		return r;
 	if (merge->is_salvage) /* Any other head may have the salvage of another peer. */
@@ -636,10 +664,17 @@ static void merge_committed(struct change_plan *plan, struct cluster_request *rq
 		note_stored(merge->folders, &merge->parts[i].cid);
 }
 
-static void set_part(struct merge_part *part, const struct version_vector *vector)
+static int set_part(struct merge_part *part, const struct version_vector *vector,
+		    struct buf *vectors)
 {
+	int r;
+
 	cid_copy(&part->cid, &vector->cid);
 	strcpy(part->name, vector->name);
+	part->vector_at = vectors->len;
+	r = version_vector_encode(vector, vectors);
+	part->vector_len = vectors->len - part->vector_at;
+	return r;
 }
 
 struct cluster_request *new_version_of_merge(struct folders *folders,
@@ -656,12 +691,11 @@ struct cluster_request *new_version_of_merge(struct folders *folders,
 	for (size_t i = 0; r == 0 && i < n_results; i++) {
 		struct merge_part *part = &parts_only->parts[i];
 
-		set_part(part, results[i].vector);
 		part->size = results[i].size;
-		part->vector_at = vectors.len;
-		r = version_vector_encode(results[i].vector, &vectors);
-		part->vector_len = vectors.len - part->vector_at;
+		r = set_part(part, results[i].vector, &vectors);
 	}
+	for (size_t i = 0; r == 0 && i < n_inputs; i++)
+		r = set_part(&parts_only->parts[n_results + i], &inputs[i], &vectors);
 	if (r == 0)
 		merge = realloc(parts_only, size + vectors.len);
 	if (merge)
@@ -671,8 +705,6 @@ struct cluster_request *new_version_of_merge(struct folders *folders,
 	buf_deinit(&vectors);
 	if (!merge)
 		return NULL;
-	for (size_t i = 0; i < n_inputs; i++)
-		set_part(&merge->parts[n_results + i], &inputs[i]);
 	merge->plan = (struct change_plan){ .items_max = n_results + 1 + SUPERSEDE_ITEMS_MAX,
 					    .start = merge_start,
 					    .fill = merge_fill,

@@ -73,9 +73,9 @@ struct merge_result {
  * memory. @results[0] is the merged version. Further results are conflict copies that become
  * top-level names in files/, and so need their own pins. All results are copied. Their pins inherit
  * the options of @inputs[0]. The pins that the merge covers are superseded. The request fails with
- * -ECANCELED if the folder no longer exists, or if a present version covers the merge. With a
- * single input, the results are its salvage, which is cancelled unless that head is still present.
- */
+ * -ECANCELED if the folder of any input no longer exists, or if a present version covers the merge.
+ * With a single input, the results are its salvage, which is cancelled unless that head is still
+ * present. */
 struct cluster_request *new_version_of_merge(struct folders *folders,
 					     const struct merge_result *results, size_t n_results,
 					     const struct version_vector *inputs, size_t n_inputs);

@@ -30,6 +30,28 @@ static void a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version
 	expect_file("trip/hotel.txt", hotel);
 }
 
+/* Both users make a folder "trip". Its merge waits for blocks until after the rewind. */
+static void a_rewind_is_not_undone_by_a_merge_that_began_before_it(void)
+{
+	char before[TIME_NAME_MAX];
+	int hotel;
+
+	set_up_cluster(2);
+	block_kubo(alice);
+	save(alice, "trip/plan.txt");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	keeping_name_time(bob, before);
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME / 2);
+	rewind_to(bob, before);
+	wait_for(SECOND);
+	settle();
+	expect_file("trip/hotel.txt", hotel);
+	if (look(bob, "trip/plan.txt") > 0)
+		wrong("trip/plan.txt is back after the rewind");
+}
+
 static void records_end_after_a_week_and_free_their_space(void)
 {
 	keeping_watch(bob);
@@ -276,6 +298,7 @@ static void unstored_changes_do_not_move_to_a_version_that_no_holder_has(void)
 
 const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
+	SCENARIO(a_rewind_is_not_undone_by_a_merge_that_began_before_it),
 	SCENARIO(records_end_after_a_week_and_free_their_space),
 	SCENARIO(a_record_that_closes_before_the_clock_is_set_gets_its_week),
 	SCENARIO(a_record_gets_its_week_if_the_clock_is_set_in_two_steps),
