@@ -536,3 +536,26 @@ int holes_review(struct store_txn *txn, const struct cid *cid)
 		r = note_usable_pin(txn, cid);
 	return r < 0 ? r : copy.is_usable && !was_usable;
 }
+
+/* ---- summaries ---- */
+
+struct hole_summary holes_sum_up(const struct store_txn *txn, const struct cid *cid)
+{
+	struct hole_summary summary = { .has_accepted = false };
+	struct partial_copy copy;
+	struct hole_facts facts;
+	struct hole_list holes;
+	struct cid block;
+
+	/* An unlisted hole has no facts, so this peer may never have had it. */
+	holes_get_copy(txn, cid, &copy);
+	summary.has_unfetched = copy.n_holes > HOLES_MAX && !copy.was_whole;
+	holes_list(txn, cid, &holes);
+	while (!(summary.has_accepted && summary.has_unfetched) &&
+	       holes_next_block(&holes, &block)) {
+		holes_find(txn, &block, &facts);
+		summary.has_accepted |= facts.is_accepted;
+		summary.has_unfetched |= !facts.was_present;
+	}
+	return summary;
+}

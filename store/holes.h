@@ -162,3 +162,14 @@ int holes_del(struct store_txn *txn, const struct cid *cid);
 /* Decides whether the copy of @cid is usable. The pin of a usable copy gets status_row.was_pinned,
  * and a record (records.h). Returns 1 if the copy has become usable, 0 if not, or -errno. */
 int holes_review(struct store_txn *txn, const struct cid *cid);
+
+/* ---- summaries ---- */
+
+/* What the holes of a present version mean for the versions before it. */
+struct hole_summary {
+	bool has_accepted;  /* Work no longer waits for one of them. */
+	bool has_unfetched; /* This peer has never had one of them. */
+};
+
+/* Sums up the holes of the copy of @cid. */
+struct hole_summary holes_sum_up(const struct store_txn *txn, const struct cid *cid);

@@ -395,15 +395,39 @@ static bool had_copy(const struct store_txn *txn, const struct cid *cid)
 		has_lost_only_its_pin(txn, cid));
 }
 
-/* A peer that is no holder reads versions without getting a copy. So its user may have seen any
- * version between its copy and the present one. */
-static bool is_outdated(const struct search *search)
+/* A peer that is no holder reads versions without getting a copy, so its user may have seen any
+ * version after the best one. Returns -ENOENT if there is one, and otherwise 0 or -errno. The
+ * histories of the @names are read because pin_update skips versions that were not yet safe. */
+static int refuse_outdated(const struct search *search, const struct buf *names)
 {
+	struct version_vector vector = { 0 };
+	struct history history = { 0 };
 	struct status_row status;
+	int r;
 
-	return status_find(search->txn, &search->present.cid, &status) == 0 &&
-	       status.status == STATUS_REMOTE &&
-	       !cid_equal(&search->best.cid, &search->present.pin_update);
+	if (status_find(search->txn, &search->present.cid, &status) < 0 ||
+	    status.status != STATUS_REMOTE)
+		return 0;
+	r = cid_equal(&search->best.cid, &search->present.pin_update) ? 0 : -ENOENT;
+	buf_each_text (name, names) {
+		if (r == 0)
+			r = history_read(search->txn, name, &history);
+		for (size_t i = 0; r == 0 && i < history.n; i++) {
+			const struct history_entry *entry = &history.entries[i];
+
+			if (entry->state != HISTORY_EARLIER || entry->suffixed)
+				continue;
+			r = last_versions_read_vector(search->txn, name, &history, entry, &vector);
+			if (r == 0 &&
+			    (version_vector_is_stamped(&search->best_vector)
+				 ? version_vector_supersedes(&vector, &search->best_vector)
+				 : entry->stored > search->best.stored))
+				r = -ENOENT;
+		}
+	}
+	history_deinit(&history);
+	version_vector_deinit(&vector);
+	return r;
 }
 
 int last_versions_find_fallback(const struct store_txn *txn, const struct cid *present,
@@ -436,9 +460,11 @@ int last_versions_find_fallback(const struct store_txn *txn, const struct cid *p
 			goto out;
 	}
 	if (!search.has_any_copy || !cid_defined(&search.best.cid) ||
-	    cid_equal(&search.best.cid, present) || is_outdated(&search))
+	    cid_equal(&search.best.cid, present))
 		r = -ENOENT;
 	else
+		r = refuse_outdated(&search, &names);
+	if (r == 0)
 		*ret = search.best;
 out:
 	resolved_deinit(&resolved);
@@ -725,9 +751,8 @@ static int decide(struct trial *trial, const struct last_context *context, struc
 		return r;
 	if (is_gone || trial->has_successor)
 		return LAST_UNPIN;
-	if (trial->has_move &&
-	    (trial->present.remote ||
-	     !last_versions_sum_up_holes(trial->txn, &trial->present_vector.cid).has_accepted))
+	if (trial->has_move && (trial->present.remote ||
+				!holes_sum_up(trial->txn, &trial->present_vector.cid).has_accepted))
 		return LAST_KEEP;
 	cid_copy(ret_present, &trial->present_vector.cid);
 	return trial->present.remote ? LAST_HAND_OVER : LAST_KEEP;
@@ -758,25 +783,4 @@ int last_versions_judge(const struct store_txn *txn, const struct note *note,
 		return r;
 	*ret = (struct last_verdict){ (enum last_fate)r, present };
 	return 0;
-}
-
-struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, const struct cid *cid)
-{
-	struct hole_summary summary = { .has_accepted = false };
-	struct partial_copy copy;
-	struct hole_facts facts;
-	struct hole_list holes;
-	struct cid block;
-
-	/* An unlisted hole has no facts, so this peer may never have had it. */
-	holes_get_copy(txn, cid, &copy);
-	summary.has_unfetched = copy.n_holes > HOLES_MAX && !copy.was_whole;
-	holes_list(txn, cid, &holes);
-	while (!(summary.has_accepted && summary.has_unfetched) &&
-	       holes_next_block(&holes, &block)) {
-		holes_find(txn, &block, &facts);
-		summary.has_accepted |= facts.is_accepted;
-		summary.has_unfetched |= !facts.was_present;
-	}
-	return summary;
 }

@@ -117,12 +117,3 @@ struct last_verdict {
 int last_versions_judge(const struct store_txn *txn, const struct note *note,
 			const struct history *history, const struct last_context *context,
 			struct last_verdict *ret);
-
-/* What the holes of a present version mean for the versions before it. */
-struct hole_summary {
-	bool has_accepted;  /* Work no longer waits for one of them. */
-	bool has_unfetched; /* This peer has never had one of them. */
-};
-
-/* Sums up the holes of the copy of @cid. */
-struct hole_summary last_versions_sum_up_holes(const struct store_txn *txn, const struct cid *cid);

@@ -288,7 +288,7 @@ static bool is_lasting(struct last_copy *last_copy, const struct store_txn *txn,
 
 	if (verdict->fate == LAST_KEEP)
 		return cid_defined(&verdict->present)
-			   ? last_versions_sum_up_holes(txn, &verdict->present).has_accepted
+			   ? holes_sum_up(txn, &verdict->present).has_accepted
 			   : sweep_has_failed_move(last_copy->folders);
 	refusal = verdict->fate == LAST_HAND_OVER ? refusal_of(last_copy, &note->cid) : NULL;
 	return refusal && refusal->last_ms - refusal->first_ms >= REFUSED_MS;

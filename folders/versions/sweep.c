@@ -214,7 +214,7 @@ static void note_move(struct moves *moves, const struct store_txn *txn, const st
 		      const struct version_info *info, const struct status_row *status,
 		      int64_t arrived)
 {
-	const struct hole_summary holes = last_versions_sum_up_holes(txn, &pin->cid);
+	const struct hole_summary holes = holes_sum_up(txn, &pin->cid);
 	const bool is_late = version_is_made(info) && arrived - PROMPT_S > info->stored &&
 			     (!status->was_pinned || holes.has_unfetched);
 

@@ -31,6 +31,7 @@ struct version {
 	const char *name;    /* The default is "photos". */
 	int64_t stored;      /* The default is the number of the version. */
 	int64_t borrowed;
+	unsigned update; /* the number of the version in pin_update, or 0 */
 	bool is_removed, is_suffixed, is_foreign;
 };
 
@@ -70,6 +71,8 @@ static void make_pin(unsigned number, const struct version *version, struct pin 
 	fix_make(PIN(number, name, .is_foreign = version->is_foreign,
 		     .end = version->state == PRESENT ? VERSION_PRESENT : end),
 		 ret);
+	if (version->update)
+		ret->pin_update = fix_cid(version->update);
 	version_info_read(ret, &info);
 	info.stored = ret->timestamp = version->stored ? version->stored : number;
 	info.borrowed = version->name ? info.stored : version->borrowed;
@@ -262,7 +265,31 @@ RECORDS_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 	assert_int_equal(LAST_HAND_OVER, fate_of(f, 1));
 }
 
+RECORDS_TEST(a_former_holder_falls_back_only_to_the_version_directly_before_the_present_one)
+{
+	put(f, 1, EARLIER, REMOTE);
+	put(f, 2, EARLIER, WHOLE);
+	put(f, 4, PRESENT, REMOTE, .update = 2);
+	assert_int_equal(2, fallback_of(f, 4));
+	put(f, 3, EARLIER, REMOTE, .update = 2);
+	assert_int_equal(0, fallback_of(f, 4));
+	put(f, 4, PRESENT, REMOTE, .bob = 4, .update = 2);
+	assert_int_equal(0, fallback_of(f, 4));
+	put(f, 4, PRESENT, NONE, .update = 2);
+	assert_int_equal(2, fallback_of(f, 4));
+}
+
 /* ---- merges ---- */
+
+RECORDS_TEST(a_former_holder_falls_back_to_a_side_of_a_merge_but_no_further)
+{
+	put(f, 1, EARLIER, WHOLE, .alice = 5, .bob = 1);
+	put(f, 2, EARLIER, REMOTE, .alice = 2, .bob = 6);
+	put(f, 4, PRESENT, REMOTE, .alice = 5, .bob = 7, .update = 1);
+	assert_int_equal(1, fallback_of(f, 4));
+	put(f, 3, EARLIER, REMOTE, .alice = 5, .bob = 6, .update = 1);
+	assert_int_equal(0, fallback_of(f, 4));
+}
 
 RECORDS_TEST(a_peer_never_shows_less_than_it_has_saved)
 {
@@ -388,7 +415,7 @@ RECORDS_TEST(a_copy_with_unlisted_holes_is_usable_but_replaces_no_other)
 	assert_int_equal(0,
 			 holes_set_facts(t, &block, &(struct hole_facts){ .was_present = true }));
 	assert_int_equal(1, holes_review(t, &present));
-	holes = last_versions_sum_up_holes(t, &present);
+	holes = holes_sum_up(t, &present);
 	/* Neither the numbers nor the lists show that the kept version has more. */
 	assert_int_equal(0, holes_get_copy(t, &kept, &copy));
 	copy.n_holes = HOLES_MAX + 1;
