@@ -87,17 +87,6 @@ static int64_t version_due(const struct overlay *overlay, const struct change *c
 	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
 }
 
-/* Returns whether @change, from which content was moved, must wait until the destination is pinned.
- * The version of the destination can then take over the pin of that content. */
-static bool follows_partner(const struct change *change)
-{
-	const struct change *to = change->partner;
-
-	if (!to || change->moved_away <= change->frozen || change_is_safe(to) || to->status < 0)
-		return false;
-	return to->covered < change->moved_away || change_awaits_pin(to);
-}
-
 /* If the whole name @change was moved, and its new place is not pinned yet, returns that name. The
  * old pin then stays even after failures and restarts, because this machine may die before it
  * succeeds. That delays no other change, since the old name has none. */
@@ -119,6 +108,20 @@ static struct change *find_unpinned_place(const struct overlay *overlay,
 	return to->covered < arrived->seq || change_awaits_pin(to) ? to : NULL;
 }
 
+/* Returns whether @change, from which content was moved, must wait until the destination is pinned.
+ * The version of the destination can then take over the pin of that content. A destination that
+ * waits itself is empty, so the move has failed, and the two could otherwise wait for each other.
+ */
+static bool follows_partner(const struct overlay *overlay, const struct change *change)
+{
+	const struct change *to = change->partner;
+
+	if (!to || change->moved_away <= change->frozen || change_is_safe(to) || to->status < 0 ||
+	    find_unpinned_place(overlay, to))
+		return false;
+	return to->covered < change->moved_away || change_awaits_pin(to);
+}
+
 /* Returns whether @change, into which content was moved, waits for the pending version of the
  * source. Once that version is flushed, the content need not be uploaded again. */
 static bool awaits_partner(const struct overlay *overlay, const struct change *change)
@@ -138,7 +141,8 @@ struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 	if (overlay->log.unchecked || overlay->is_paused)
 		return NULL;
 	list_each_entry (const struct change, change, &overlay->changes.all, link)
-		if (follows_partner(change) && build_due(overlay, change) <= overlay->now_ms &&
+		if (follows_partner(overlay, change) &&
+		    build_due(overlay, change) <= overlay->now_ms &&
 		    change->partner->wanted < change->moved_away)
 			change->partner->wanted = change->moved_away;
 	list_each_entry (struct change, change, &overlay->changes.all, link) {
@@ -147,7 +151,7 @@ struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 		if (change->busy || (change->partner && change->partner->busy))
 			continue;
 		if (due <= overlay->now_ms &&
-		    (follows_partner(change) || find_unpinned_place(overlay, change)))
+		    (follows_partner(overlay, change) || find_unpinned_place(overlay, change)))
 			due = INT64_MAX;
 		if (awaits_partner(overlay, change) && due != INT64_MAX)
 			due = later(due, change->partner->pinned_ms + SUPERSEDE_MS);
@@ -162,7 +166,7 @@ struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 
 bool change_may_build(const struct overlay *overlay, const struct change *change)
 {
-	return build_due(overlay, change) <= overlay->now_ms && !follows_partner(change) &&
+	return build_due(overlay, change) <= overlay->now_ms && !follows_partner(overlay, change) &&
 	       !awaits_partner(overlay, change) && !find_unpinned_place(overlay, change);
 }
 

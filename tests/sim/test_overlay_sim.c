@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "content/overlay/internal.h"
 #include "tests/sim/osim.h"
 #include "types/hash.h"
 #include "util/clock.h"
@@ -573,6 +574,18 @@ static void the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link(vo
 	end();
 }
 
+/* A rename notes its move before the batch that a full disk can refuse. */
+static void a_renamed_folder_is_stored_after_renaming_it_back_has_failed(void **state)
+{
+	begin_with_site();
+	assert_int_equal(0, overlay_rename(here, OVERLAY_ROOT, "site", OVERLAY_ROOT, "new", 0));
+	assert_int_equal(
+	    0, change_note_move(here, change_find(here, "site"), change_find(here, "new")));
+	cost();
+	assert_null(here->log.map);
+	end();
+}
+
 /* The first of three versions has replaced the base, and the crash interrupts the third one. */
 static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **state)
 {
@@ -756,6 +769,7 @@ int main(void)
 		cmocka_unit_test(an_entry_that_came_and_went_makes_no_version),
 		cmocka_unit_test(damage_to_a_change_leaves_the_stored_file_in_versions),
 		cmocka_unit_test(the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link),
+		cmocka_unit_test(a_renamed_folder_is_stored_after_renaming_it_back_has_failed),
 		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
 		cmocka_unit_test(a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal),
 		cmocka_unit_test(a_version_whose_cid_another_name_takes_is_built_again),
