@@ -679,7 +679,7 @@ kubo_init() {
 kubo_rpc() {
 	local command=$1
 	shift
-	curl -sf -m 20 -X POST "http://127.0.0.1:$kubo_port/api/v0/$command" "$@"
+	curl -sf -m $((20 * PINFS_SLOW)) -X POST "http://127.0.0.1:$kubo_port/api/v0/$command" "$@"
 }
 
 # kubo_start: starts a real Kubo without a network. Its repository is kept between starts.
