@@ -230,6 +230,8 @@ static void leave_a_gap(struct machine *author, const char *path)
 	merged = files_read_sync(alice).merged;
 	network_set_delay(200 * MILLISECOND);
 	plug_in(author);
+	if (author != carol) /* She could get the whole history first, and pass it on. */
+		cut_link(author, carol);
 	while (files_read_sync(alice).merged == merged)
 		wait_for(20 * MILLISECOND);
 	destroy_machine(author);
