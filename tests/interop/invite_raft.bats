@@ -32,7 +32,8 @@ prepare() {
 	touch "$(mnt 1)/pins/$(cid_of first).json"
 	echo '{"name":"of the cluster"}' >"$(mnt 1)/pins/$(cid_of both).json"
 	echo '{"name":"of the newcomer"}' >"$(mnt 2)/pins/$(cid_of both).json"
-	batch_lines 999 >"$(mnt 2)/batch"
+	batch_lines 999 >"$BATS_TEST_TMPDIR/batch"
+	cp "$BATS_TEST_TMPDIR/batch" "$(mnt 2)/batch" # Unlike a redirection, cp waits however slow the disk is.
 	grep -vF "$(cid_of both)" "$(mnt 2)/state/export" | cat - "$(mnt 1)/state/export" | sort >"$BATS_TEST_TMPDIR/expected"
 	pinfs_stop "$(mnt 2)"
 	on 2 "$PINFS" --init -o "config=$(cfg 2)" --join - <"$(mnt 1)/peers/invite"
