@@ -106,9 +106,11 @@ change which it has saved. It shows an incomplete version instead, whose missing
 parts cannot be read. The complete one is still in _NAME~versions_ or
 _ipfs/kept_.
 
-Changes of a folder that shows such a version are merged like any other. But
-removing the whole folder also removes the present version, which you have not
-seen. It stays as an earlier version.
+Changes of a folder that shows such a version are merged like any other, unless
+a later version has no stamps, for example because a Go peer has pinned it. Both
+versions then stay, and _health/problems_ reports them. Removing the whole
+folder also removes the present version, which you have not seen. It stays as an
+earlier version.
 
 A copy that is kept beyond its expiry is listed in _ipfs/kept_. It also ends
 when the name is removed, or when you write its CID to _ipfs/release_. After
