@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The archive of tests/stores/archive1 can be restored, whatever the date is.
+# The archives in tests/stores can be restored, whatever the date is.
 load lib/common
 load lib/archive
 load lib/ipfs
@@ -71,4 +71,47 @@ kubo_keeps_content() {
 	kubo_keeps_content
 	kubo_rpc "cat?arg=$root/pins.json" | cmp - "$sample/export.json"
 	[ "$(kubo_rpc "cat?arg=$root/info.json" | jq -c '[.format, .pins, .missing]')" = '[1,29,[]]' ]
+}
+
+# block_listing CID MODE: prints the number of blocks of that pin, and the hash of their bytes in the order of their CIDs.
+block_listing() {
+	local -a urls
+	mapfile -t urls < <({
+		echo "$1"
+		[ "$2" = direct ] || kubo_rpc "refs?arg=$1&recursive=true" | cut -d '"' -f 4
+	} | LC_ALL=C sort -u | sed "s,^,http://127.0.0.1:$kubo_port/api/v0/block/get?arg=,")
+	echo "$1 blocks=${#urls[@]} $(curl -sf -m $((20 * PINFS_SLOW)) -X POST "${urls[@]}" | sha256sum)"
+}
+
+# restored_listing: prints the pins, their blocks and the folder "site" in the form of archive.listing. It leaves out
+# the expiry and pinfs.dated of an earlier version, which depend on the date of the restore.
+restored_listing() {
+	local cid mode
+	jq -cS '{cid, expire_at, max_depth, metadata: (.metadata // {}), mode, name, replication_factor_max,
+		replication_factor_min} | if .metadata.replaced then del(.expire_at, .metadata."pinfs.dated") else . end' \
+		"$M/state/export" | LC_ALL=C sort
+	jq -r '"\(.cid) \(.mode)"' "$M/state/export" | LC_ALL=C sort | while read -r cid mode; do
+		block_listing "$cid" "$mode"
+	done
+	(cd "$M/files" && listing site site~versions/*/)
+}
+
+@test "the archive of release 32364e88 passes a check, and each snapshot restores exactly its listing" {
+	local snapshot store=$project/tests/stores/schema3-32364e88 restored=$BATS_TEST_TMPDIR/restored
+	rm -r "$A"
+	cp -r "$store/archive" "$A"
+	for snapshot in "$A"/*.car; do
+		stage "a new peer with an empty Kubo restores ${snapshot##*/}"
+		[ -d "$BATS_FILE_TMPDIR/kubo" ] || kubo_start
+		daemon_fresh
+		archive_do check "$A"
+		archive_do restore "$snapshot"
+		kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
+		restored_listing | sed "s/^/${snapshot##*/} /" >>"$restored"
+		pinfs_stop "$M"
+		kubo_stop
+		rm -r "$BATS_FILE_TMPDIR/kubo"
+	done
+	diff "$store/archive.listing" "$restored"
+	diff -r "$store/archive" "$A"
 }
