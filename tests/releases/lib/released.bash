@@ -115,7 +115,8 @@ type_patiently() {
 }
 
 # type_one WHO COMMAND STATUS OUTPUT: runs the command in a shell that has the variables and the working directory
-# which the last command of that user left. Each part of a list or a pipeline must succeed.
+# which the last command of that user left. Each part of a list or a pipeline must succeed. A variable in upper
+# case is kept only if the journey names it in $kept_variables, such as "CID|ROOT".
 type_one() {
 	local n=${host_of[$1]} status=0 pattern out
 	local session=$T/session$n
@@ -123,7 +124,7 @@ type_one() {
 	echo "$1\$ $2"
 	[ -e "$session" ] || echo "PWD=$(home "$n")" >"$session"
 	at "$n" timeout $((60 * PINFS_SLOW)) bash -a -e -o pipefail -c ". $session; cd \"\$PWD\"
-		trap 'declare -p PWD \$(compgen -e | grep \"^[a-z]\") >$session' EXIT
+		trap 'declare -p PWD \$(compgen -e | grep -xE \"[a-z].*${kept_variables:+|$kept_variables}\") >$session' EXIT
 		$2" </dev/null >"$out" 2>&1 || status=$?
 	output=$(<"$out")
 	output=${output/#bash: line [0-9]:/bash:}
