@@ -74,12 +74,16 @@ static int conn_new(const struct conn_context *ctx, bool dialer, struct stream *
 	struct conn *conn = calloc(1, sizeof(*conn));
 	int r;
 
-	if (!conn)
-		return err_sys(e, -ENOMEM, "creating a connection");
+	/* The compiler cannot see that err_sys returns its code, and would warn about *ret. */
+	if (!conn) {
+		err_sys(e, -ENOMEM, "creating a connection");
+		return -ENOMEM;
+	}
 	r = carrier ? 0 : uv_tcp_init(ctx->loop, &conn->tcp);
 	if (r < 0) {
 		free(conn);
-		return err_sys(e, r, "creating a socket");
+		err_sys(e, r, "creating a socket");
+		return r;
 	}
 	uv_timer_init(ctx->loop, &conn->timer);
 	conn->tcp.data = conn->timer.data = conn->connect.data = conn->write.data = conn;

@@ -196,10 +196,10 @@ static void format_sockaddr(const struct sockaddr *address, char out[64])
 /* Appends an error, as far as there is room. */
 static void add_error(struct dial *dial, const char *what)
 {
-	size_t n = strlen(dial->why.msg);
+	const struct err before = dial->why;
 
-	dial->why.code = -EHOSTUNREACH;
-	snprintf(dial->why.msg + n, sizeof(dial->why.msg) - n, "%s%s", n > 0 ? "; " : "", what);
+	err_set_cause(&dial->why, -EHOSTUNREACH, before.cause, "%s%s%s", before.msg,
+		      before.msg[0] ? "; " : "", what);
 }
 
 static void add_target_error(struct dial *dial, const struct sockaddr *where, const struct err *why)

@@ -25,6 +25,12 @@ configure() {
 	grep -q '^#.*Another version of LMDB' "$project/docs/recovery.md"
 }
 
+@test "only invalid C stops the build of a user, and no warning" {
+	meson setup --buildtype=release -Dtests=disabled "$D" "$project"
+	run -0 grep -oh -- '-Werror[^ ]*' "$D/build.ninja"
+	[ "$(sort -u <<<"$output")" = "$(printf -- '-Werror=%s\n' implicit-function-declaration incompatible-pointer-types int-conversion)" ]
+}
+
 @test "a build for 32 bits is refused with the reason" {
 	local system
 	[ "$(uname -m)" = x86_64 ] || skip "the compiler of this machine builds nothing for 32 bits"

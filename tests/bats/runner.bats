@@ -121,6 +121,15 @@ tests() {
 	[[ $output == *"tests/peers/build.sh kubo-module 1.0"* ]]
 }
 
+@test "warnings of the compiler are errors with --all and --strict, but not in a plain ./test" {
+	tests 0 "3 passed, 0 failed" --all
+	grep -e -Dwerror=true build-asan/options
+	tests 0 "2 passed, 0 failed"
+	grep -e -Dwerror=false build-asan/options
+	tests 0 "2 passed, 0 failed" --strict
+	grep -e -Dwerror=true build-asan/options
+}
+
 @test "a simulation that fails beside the journeys fails the run" {
 	echo '[[ $* != *--no-rebuild*"--suite sim" ]]' >>"$S/bin/meson"
 	tests 1 "3 passed, 1 failed" --all
