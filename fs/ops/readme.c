@@ -50,6 +50,7 @@ static const char readme[] =
     "content)\n"
     "  test a backup      cp backup.json state/check         (then: cat state/check.result)\n"
     "  restore            cp backup.json state/import        (replaces all pins on all machines)\n"
+    "  did it work        cat state/import.result            (some versions of cp hide a failure)\n"
     "  reset the peer     rm -r state                        (empties it; a dump stays in "
     "backups/)\n"
     "  undo               cp backups/NAME state/import       (an import, a reset, many removals)\n"

@@ -196,7 +196,8 @@ problem() {
 	grep "^the dump written to state/$1" "$M/health/problems"
 }
 
-@test "a refusal that no program was told of is a line in health/problems" {
+@test "a refusal that the user may not have seen is a line in health/problems" {
+	use_gnu cp
 	dump_lines 200 many >"$new.many"
 	import_dump "$new.many"
 	cp "$M/state/export" "$new.export"
@@ -204,6 +205,10 @@ problem() {
 	echo 0 >"$M/state/allow" # earlier tests may have left an allowance
 	for file in check import; do
 		refused "Operation not permitted" cp "$new.cut" "$M/state/$file"
+		if [ "$file" = import ]; then
+			problem import
+			import_dump "$new.export"
+		fi
 		fails problem "$file"
 		for command in 'cat "$1" >"$2"; true' '{ cat "$1"; } >"$2"' 'echo "$(cat "$1")" >"$2"' ': >"$2"'; do
 			dash -c "$command" _ "$new.cut" "$M/state/$file" || true
