@@ -186,17 +186,33 @@ static bool may_heal(const struct job *job)
 	       io->is_safe(io->arg, &job->state.base) != 1;
 }
 
+/* Uploads the folders that a user has written again just as they were, since their blocks may be
+ * lost. The upload from the root does not reach them, because it stops at an unchanged parent. */
+static int send_rewritten_folders(struct job *job)
+{
+	const struct built *results = job_root(job);
+	int r = 0;
+
+	for (size_t i = 1; r == 0 && i < job->build.results.len / sizeof(*results); i++)
+		if (results[i].is_folder && results[i].link.cid)
+			r = build_send(&job->build, &results[i].link);
+	return r;
+}
+
 /* Builds, stamps and uploads the snapshot. Runs without the lock. */
 static int upload(struct job *job)
 {
 	const struct version_io *io = job->build.io;
 	int r = build_name(&job->build, job->change->name);
+	const bool is_needless = r == 1 && !may_heal(job);
 
 	job->has_times = r == 0;
-	if (r == 1 && !may_heal(job))
+	if (is_needless)
 		io->cancel_upload(io->arg);
 	if (r >= 0)
 		r = choose_root(job);
+	if (r >= 0 && !is_needless)
+		r = send_rewritten_folders(job);
 	if (r < 0) {
 		io->cancel_upload(io->arg);
 		return r;

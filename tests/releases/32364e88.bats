@@ -282,8 +282,6 @@ EOF
 
 	stage "Bring them back, or remove them"
 	lose lake.txt 2024
-	# The backup differs from the lost folder, because 32364e88 does not store an identical copy again.
-	echo "on the way" >"$good/2024/train.txt"
 	typed <<'EOF'
 $ rm -r ~/pinfs/files/photos/2024
 $ cp -a ~/files-backup/photos/2024 ~/pinfs/files/photos/
