@@ -107,7 +107,7 @@ static int look_up(struct content_task *task, void *arg)
 		r = confirm(task, lookup->wait, &node);
 	if (r != 0)
 		return r;
-	if (node->role == NODE_STORED || node->role == NODE_PAST_DUMP) {
+	if (node_is_generated(node)) {
 		node_release(&overlay->nodes, node, 1);
 		return -ENOENT;
 	}
@@ -189,7 +189,7 @@ static int add_name(void *names, const char *name, mode_t type)
 
 static int open_folder(struct content_task *task, void *ret_open)
 {
-	return content_open_folder(task, ret_open);
+	return content_open_folder(task, O_RDONLY, ret_open);
 }
 
 static int load_entries(struct content_task *task, void *open)

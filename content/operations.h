@@ -108,8 +108,11 @@ int content_path(const struct content_task *task, struct buf *out);
 /* The result of content_open_file. */
 struct content_opened {
 	struct content_open *open;
-	/* The kernel must not cache the bytes, because the file is NAME~stored. */
-	bool uncached;
+	/* The open has made the text of the file, so the kernel must not keep its bytes. */
+	bool is_generated;
+	/* The size of that text, which the kernel must learn; 0 unless this is the node's first
+	 * open. */
+	uint64_t new_size;
 	/* All bytes of a small file, which can be put into the kernel's page cache to save a read
 	 * request; otherwise empty. The caller frees the buffer. */
 	struct buf preload;
@@ -121,9 +124,10 @@ struct content_opened {
  * name. */
 int content_open_file(struct content_task *task, int flags, struct content_opened *ret);
 
-/* Opens the task's folder, without reading its entries. If the calling program is sync(1), first
- * waits until the cluster has stored the changes of the folder's top-level name. */
-int content_open_folder(struct content_task *task, struct content_open **ret);
+/* Opens the task's folder with the @flags of open(2), without reading its entries. If the calling
+ * program is sync(1), first waits until the cluster has stored the changes of the folder's
+ * top-level name. */
+int content_open_folder(struct content_task *task, int flags, struct content_open **ret);
 
 /* Closes and frees an open file or folder. Always returns 0. */
 int content_close(struct content_task *task, struct content_open *open);

@@ -204,16 +204,14 @@ int past_tree_list(struct content_task *task, const char *time, struct folder_li
 	return 0;
 }
 
-int past_tree_open_dump(struct content_task *task, struct node *node, struct spool *ret)
+int past_tree_open_dump(struct content_task *task, const struct node *node, struct spool *ret)
 {
-	const int r = node->gone ? -ESTALE : await_reading(task, node->name);
+	const int r = await_reading(task, node->name);
 
 	if (r != 0)
 		return r;
 	*ret = task->progress.past->dump;
 	task->progress.past->dump = (struct spool){ .len = 0 };
 	spool_seal(ret);
-	node->attr.size = ret->len;
-	node_remove(&task->content->overlay.nodes, node);
 	return 0;
 }

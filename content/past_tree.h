@@ -32,4 +32,4 @@ int past_tree_list(struct content_task *task, const char *time, struct folder_li
 
 /* Moves the text of the dump that @node stands for to @ret, which must be empty. Returns 0,
  * CONTENT_WAIT or -errno. */
-int past_tree_open_dump(struct content_task *task, struct node *node, struct spool *ret);
+int past_tree_open_dump(struct content_task *task, const struct node *node, struct spool *ret);

@@ -1,6 +1,7 @@
 #include "content/sync.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 
 #include "content/durable.h"
@@ -121,16 +122,24 @@ static bool caller_is(struct content_task *task, const char *program)
 	return strcmp(caller.program, program) == 0;
 }
 
-int sync_await_in_open(struct content_task *task, struct err *ret)
+/*
+ * The sync of the Rust coreutils never calls fsync, so its open must fail. That of GNU opens in the
+ * same way, and repeats a failed open for writing. Both use O_NONBLOCK, unlike a script of the user
+ * with the name "sync", which must still be able to read and write while nothing can be stored.
+ */
+int sync_await_in_open(struct content_task *task, int flags, struct err *ret)
 {
+	const bool only_syncs = (flags & (O_NONBLOCK | O_DIRECTORY | O_TRUNC)) == O_NONBLOCK;
+	const bool reads = (flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY;
 	const char *name;
-	int r = find_changed_name(task, &name) && caller_is(task, "sync")
-		    ? await_stored(task, name, false)
-		    : 0;
+	int r;
 
-	if (r == CONTENT_WAIT || r == -EINTR)
+	if (!(reads || only_syncs) || !find_changed_name(task, &name) || !caller_is(task, "sync"))
+		return 0;
+	r = await_stored(task, name, false);
+	if (r >= 0 || r == -EINTR || only_syncs)
 		return r;
-	*ret = r < 0 ? task->error : (struct err){ 0 };
+	*ret = task->error;
 	ret->code = r;
 	return 0;
 }

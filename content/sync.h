@@ -7,7 +7,7 @@
  *
  * fsync(2) normally waits only for the local disk. A program waits for the cluster in these cases:
  *
- *   - `sync PATH` opens PATH and then calls fsync. pinfs delays the open(2) until the changes are
+ *   - `sync PATH` opens PATH, and may call fsync. pinfs delays the open(2) until the changes are
  *     safe. A wait in fsync would block other programs, because the kernel locks the file or folder
  *     during fsync.
  *   - A program that opens the virtual file NAME~stored waits in open(2) until NAME is safe.
@@ -35,9 +35,10 @@ int sync_await_name(struct content_task *task, struct change *change);
 int sync_list_unstored(struct content_task *task, struct buf *names);
 
 /* If the calling program is sync(1), waits until the top-level name that contains task->node is
- * safe. If task->node is files/ itself, waits for all names. Returns 0, CONTENT_WAIT or -EINTR. Any
- * other error is saved in @ret, so that the following fsync can report it. */
-int sync_await_in_open(struct content_task *task, struct err *ret);
+ * safe. If task->node is files/ itself, waits for all names. @flags are those of open(2). Returns
+ * 0, CONTENT_WAIT or -errno. If the flags are those of a program that reads, a failure to store is
+ * only saved in @ret, so that a following fsync can report it. */
+int sync_await_in_open(struct content_task *task, int flags, struct err *ret);
 
 /* Produces the text of the file NAME~stored that @node stands for: waits until NAME is safe, and
  * appends a line with its CID to @ret. Returns 0, CONTENT_WAIT or -errno. */

@@ -88,8 +88,11 @@ void tree_show(struct content_task *task, const struct node *node, struct conten
 	missing_limit_caching(task, node, ret);
 	if (link)
 		ret->attr_timeout = 0;
-	if (node->role == NODE_PAST_DUMP) /* Each open gives it a size, and takes its name. */
+	if (node_is_generated(node)) { /* Its nodes look like one file; see content_lookup. */
 		ret->name_timeout = ret->attr_timeout = 0;
+		ret->shown_number = node_usual_number(node);
+		ret->st.st_nlink = 1;
+	}
 }
 
 int tree_lookup(struct content_task *task, struct node **ret)
@@ -121,7 +124,13 @@ int content_lookup(struct content_task *task, bool may_lease, struct content_nod
 
 	if (r != 0)
 		return r;
-	leases_grant(task->content, leases, node);
+	/* The kernel has one size and one page cache for a node, from which it answers splice(2).
+	 * So each lookup of a generated file gets a node of its own, and readers never share a
+	 * text. */
+	if (node_is_generated(node))
+		node_remove(&task->content->overlay.nodes, node);
+	else
+		leases_grant(task->content, leases, node);
 	tree_show(task, node, ret);
 	return 0;
 }
@@ -259,7 +268,7 @@ static void preload_bytes(struct content_task *task, const struct node *node, st
 		buf_append(out, block.data, block.n);
 }
 
-static int open_virtual(struct content_task *task, struct node *node, struct spool *ret)
+static int generate_text(struct content_task *task, const struct node *node, struct spool *ret)
 {
 	struct buf lines = BUF_INIT(0);
 	int r;
@@ -274,6 +283,24 @@ static int open_virtual(struct content_task *task, struct node *node, struct spo
 	return r;
 }
 
+static int open_generated(struct content_task *task, struct node *node, struct content_open *open,
+			  struct content_opened *opened)
+{
+	int r;
+
+	/* A second open without a lookup, as through /proc/self/fd, could mix two dumps. */
+	if (node->was_opened && node->role == NODE_PAST_DUMP)
+		return -ESTALE;
+	r = generate_text(task, node, &open->text);
+	if (r != 0)
+		return r;
+	opened->is_generated = true;
+	opened->new_size = node->was_opened ? 0 : open->text.len;
+	node->attr.size = open->text.len;
+	node->was_opened = true;
+	return 0;
+}
+
 static int open_file(struct content_task *task, struct content_open *open, int flags,
 		     struct content_opened *opened)
 {
@@ -283,11 +310,11 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 
 	if (!node)
 		return -ESTALE;
-	if (node->role == NODE_STORED || node->role == NODE_PAST_DUMP) {
-		opened->uncached = true;
-		return reads ? open_virtual(task, node, &open->text) : -EACCES;
-	}
-	r = reads ? sync_await_in_open(task, &open->unstored) : task_may_change(task);
+	if (node_is_generated(node))
+		return reads ? open_generated(task, node, open, opened) : -EACCES;
+	r = reads ? 0 : task_may_change(task);
+	if (r == 0)
+		r = sync_await_in_open(task, flags, &open->unstored);
 	if (r == 0 && (reads || (missing_is_stand_in(node) && !(flags & O_TRUNC))))
 		r = missing_check_read(task, node);
 	if (r != 0)
@@ -322,12 +349,12 @@ int content_open_file(struct content_task *task, int flags, struct content_opene
 
 /* Checks that the task's node is a folder. Its entries are left to content_list, because a program
  * that only syncs the folder does not need them. */
-static int open_folder(struct content_task *task, struct content_open *open)
+static int open_folder(struct content_task *task, struct content_open *open, int flags)
 {
 	struct node *folder = node_of(task, task->node);
 	struct unixfs block;
 	struct place place;
-	int r = sync_await_in_open(task, &open->unstored);
+	int r = sync_await_in_open(task, flags, &open->unstored);
 
 	if (r != 0)
 		return r;
@@ -347,11 +374,11 @@ static int open_folder(struct content_task *task, struct content_open *open)
 	return r;
 }
 
-int content_open_folder(struct content_task *task, struct content_open **ret)
+int content_open_folder(struct content_task *task, int flags, struct content_open **ret)
 {
 	struct content_open *open = tree_new_open(task);
 
-	return open ? tree_end_open(task, open, open_folder(task, open), ret) : -ENOMEM;
+	return open ? tree_end_open(task, open, open_folder(task, open, flags), ret) : -ENOMEM;
 }
 
 int content_close(struct content_task *task, struct content_open *open)

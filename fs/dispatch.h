@@ -125,6 +125,11 @@ int files_prepare(struct call *call, uint64_t ino);
  * the lookup or open that waited for the text, the retry finds the revision. */
 void files_publish_prepared(struct fs *fs);
 
+/* Tells the kernel that @node has at least @size bytes: splice(2) and sendfile(2) stop at the size
+ * that it knows, even with direct I/O. Any thread may call this before it answers an open without
+ * keep_cache. No program may have the node open, because the kernel would wait for its reads. */
+void files_announce_size(struct fs *fs, uint64_t node, uint64_t size);
+
 /* Opens a file. Sometimes the program must use another node ID than @ino. For example, each writer
  * gets a separate ID, so that its writes do not affect readers. The answer is then ESTALE, and the
  * kernel retries the open with the other ID (retry.h). */

@@ -61,8 +61,8 @@ static struct fuse_file_info file_info_of(const struct content_opened *opened, i
 	/* A node is one version of a file, or a file that only this mount changes, so the kernel
 	 * keeps its pages, unless a write has failed. */
 	return (struct fuse_file_info){ .fh = (uint64_t)(uintptr_t)opened->open,
-					.direct_io = opened->uncached,
-					.keep_cache = !opened->uncached && !opened->drops_pages,
+					.direct_io = opened->is_generated,
+					.keep_cache = !opened->is_generated && !opened->drops_pages,
 					.noflush = !open_writes(flags) };
 }
 
@@ -77,6 +77,9 @@ static void reply_open(struct content_request *request, const struct content_ope
 		fuse_lowlevel_notify_store(request->fs->session,
 					   node_id(KIND_CONTENT, request->task.node), 0, &bytes,
 					   FUSE_BUF_NO_SPLICE);
+	if (opened->is_generated)
+		files_announce_size(request->fs, node_id(KIND_CONTENT, request->task.node),
+				    opened->new_size);
 	if (fuse_reply_open(request->req, &fi) < 0)
 		content_close(&request->task, opened->open);
 }
@@ -369,14 +372,14 @@ void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 static int serve_opendir(struct content_request *request)
 {
 	struct content_opened opened = { 0 };
-	const int r = content_open_folder(&request->task, &opened.open);
+	const int r = content_open_folder(&request->task, request->args.open.flags, &opened.open);
 
 	if (r == 0)
 		reply_open(request, &opened, O_RDONLY);
 	return r;
 }
 
-void do_content_opendir(fuse_req_t req, fuse_ino_t ino)
+void do_content_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	CALL(req, ino);
 	struct content_request *request;
@@ -392,6 +395,7 @@ void do_content_opendir(fuse_req_t req, fuse_ino_t ino)
 	request = content_request_new(req, ino, "", ACCESS_READ, serve_opendir);
 	if (!request)
 		return;
+	request->args.open.flags = fi->flags;
 	requests_post_task(request->fs, &request->task);
 }
 

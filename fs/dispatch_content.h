@@ -73,7 +73,7 @@ void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 /* Opens a folder. The root of files/ is refused while the pinset is incomplete, as on a new peer
  * that has not received the cluster's pins yet. */
-void do_content_opendir(fuse_req_t req, fuse_ino_t ino);
+void do_content_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Answers with at most @size bytes of folder entries, starting at the index @off.
  * @with_attributes selects the format of READDIRPLUS. */

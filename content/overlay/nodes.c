@@ -59,20 +59,34 @@ const struct node *node_top(const struct nodes *nodes, const struct node *node)
 	return node && !node->gone ? node : NULL;
 }
 
-uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
-			    const char *name, mode_t mode, const struct cid *cid)
+static uint64_t hashed_number(uint64_t parent, const char *name, mode_t mode, const struct cid *cid)
 {
 	struct {
 		uint64_t parent, type;
 		uint8_t name[16], cid[16];
 	} id = { parent, mode & S_IFMT, { 0 }, { 0 } };
-	uint64_t hash[2], number;
+	uint64_t hash[2];
 
 	hash_blake2b(id.name, sizeof(id.name), name, strlen(name));
 	if (!S_ISDIR(mode))
 		hash_blake2b(id.cid, sizeof(id.cid), cid->bytes, cid->len);
 	hash_blake2b(hash, sizeof(hash), &id, sizeof(id));
-	number = hash[0] & NUMBER_MASK;
+	return hash[0] & NUMBER_MASK;
+}
+
+uint64_t node_usual_number(const struct node *node)
+{
+	static const struct cid none = { .len = 0 };
+
+	assert(node_is_generated(node));
+	return hashed_number(node->parent, node->name, node->attr.mode, &none);
+}
+
+uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
+			    const char *name, mode_t mode, const struct cid *cid)
+{
+	uint64_t number = hashed_number(parent, name, mode, cid);
+
 	while (number <= OVERLAY_ROOT || node_find(nodes, number) || inode_exists(map, number))
 		number = (number + 1) & NUMBER_MASK;
 	return number;

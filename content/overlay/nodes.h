@@ -139,6 +139,15 @@ const struct node *node_top(const struct nodes *nodes, const struct node *node);
 uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
 			    const char *name, mode_t mode, const struct cid *cid);
 
+/* Returns whether @node is a file whose text is made when a program opens it. */
+static inline bool node_is_generated(const struct node *node)
+{
+	return node->role == NODE_STORED || node->role == NODE_PAST_DUMP;
+}
+
+/* Returns the inode number that programs see for all nodes of the generated file @node. */
+uint64_t node_usual_number(const struct node *node);
+
 /* Creates a node with one reference, and removes any other node with the same parent and name.
  * Returns NULL if out of memory. */
 struct node *node_new(struct nodes *nodes, uint64_t number, uint64_t parent, const char *name);

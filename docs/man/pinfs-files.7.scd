@@ -187,7 +187,9 @@ missing on the holder, but only if this peer lacks them too.
 Reading _files/NAME~stored_ does the same and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
 program, as in another container, its *fsync* of a name waits as *sync* does,
-unless files in that name are open for writing.
+unless files in that name are open for writing. The *sync* of the Rust coreutils
+calls no *fsync*, so read _NAME~stored_ there. *stat* of that file never waits,
+and shows the size 0.
 
 ## Files that keep changing
 

@@ -271,3 +271,17 @@ event_followed() {
 		assert other.returncode == 0
 	END
 }
+
+sends_present_dump() {
+	busybox cat "$1" >"$1.copy" && pins_same "$1.copy"
+}
+
+# bats test_tags=root
+@test "sendfile reads the whole present dump from a state/export that is mounted by itself" {
+	local single=$BATS_TEST_TMPDIR/single
+	touch "$single"
+	mount --bind "$M/state/export" "$single"
+	batch_lines 50 more | cat >"$M/batch"
+	wait_for 10 sends_present_dump "$single"
+	umount "$single"
+}

@@ -186,9 +186,28 @@ make_site() {
 	exec 5>&-
 	refused "Connection refused" sync "$F/letter"
 	refused "Connection refused" sync "$F/letters/1"
+	stat "$F/letter~stored" # It neither waits nor fails.
+
+	stage "a script of the user with the name sync still reads and writes"
+	# shellcheck disable=SC2016 # The script expands them.
+	printf '%s\n' '#!/bin/bash -e' 'for file in "$1"/*; do read -r line <"$file"; echo "$line" >>"$file"; done' >"$D/sync"
+	chmod +x "$D/sync"
+	"$D/sync" "$F/letters"
+	[ "$(<"$F/letters/1")" = $'1\n1' ]
 	kubo_start
 	wait_for 20 sync "$F/letter"
 	[ "$(ipfs cat "$(cid_of letter)" | tail -n 1)" = end ]
+}
+
+@test "splice and sendfile read the whole text that an open has made, also for several readers at once" {
+	local -a spliced=(python3 "$project/tests/bats/lib/spliced.py")
+	local cid
+	for text in one two; do
+		echo "$text" >"$F/spliced"
+		cid=$("${spliced[@]}" "$F/spliced~stored")
+		[ "$cid" = "$(cid_of spliced)" ]
+	done
+	"${spliced[@]}" "$M"/{README,status/{copies,errors,"$cid.json"},state/export} "$F/~versions/$(moment).json" | grep -F "$cid"
 }
 
 @test "equal content has two names" {

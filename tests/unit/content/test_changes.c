@@ -165,7 +165,7 @@ static int work_sync(struct content_task *t)
 	int r;
 
 	t->caller.get_program = name_sync;
-	r = j->open ? 0 : content_open_folder(t, &j->open);
+	r = j->open ? 0 : content_open_folder(t, O_RDONLY, &j->open);
 	if (r == 0)
 		r = content_fsync(t, j->open);
 	if (r != CONTENT_WAIT && j->open) {

@@ -160,7 +160,7 @@ static int work_list_long(struct content_task *t)
 	struct job *j = job_of(t);
 	char name[NAME_MAX + 1];
 	mode_t type;
-	int r = j->open ? 0 : content_open_folder(t, &j->open);
+	int r = j->open ? 0 : content_open_folder(t, O_RDONLY, &j->open);
 
 	if (r == 0)
 		r = content_list(t, j->open, j->off);
