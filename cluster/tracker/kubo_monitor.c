@@ -16,6 +16,7 @@
 #define LOCKED_MS 1900 /* Slightly less than two seconds, since it is checked each second. */
 /* Kubo hangs if a check takes this long. The timeout of that request is several minutes. */
 #define HANGS_MS 10000
+#define LASTING_MS 10000 /* An error that the next regular check gets again is a lasting one. */
 
 /* ---- the cached information ---- */
 
@@ -81,8 +82,12 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 
 	monitor->stat_call = NULL;
 	monitor->n_disk_errors = is_disk_error(status, e) ? monitor->n_disk_errors + 1 : 0;
+	if (status < 0 && !monitor->known.repo_error[0])
+		monitor->size_failing_ms = clock_mono_ms();
 	pthread_mutex_lock(&tracker->lock);
 	monitor->known.is_unreadable = monitor->n_disk_errors > 1;
+	monitor->known.repo_error_lasts =
+	    status < 0 && clock_mono_ms() - monitor->size_failing_ms >= LASTING_MS;
 	if (status == 0) {
 		monitor->known.repo = *repo;
 		monitor->known.repo_ns = clock_now_ns();
@@ -203,6 +208,7 @@ static void set_availability(struct tracker *tracker, bool up, const char *error
 	monitor->known.since_ns = clock_now_ns();
 	monitor->known.repo_known = monitor->known.is_unreadable = false;
 	monitor->known.repo_error[0] = '\0';
+	monitor->known.repo_error_lasts = false;
 	monitor->repo_due = true;
 	snprintf(monitor->known.error, sizeof(monitor->known.error), "%s", error);
 	pthread_mutex_unlock(&tracker->lock);

@@ -56,6 +56,9 @@ struct kubo_monitor {
 	bool repo_due;
 	unsigned
 	    n_disk_errors; /* How many requests for the size have failed in a row at the disk. */
+	/* The monotonic time since which all requests for the size have failed, if the last one
+	 * has. */
+	int64_t size_failing_ms;
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
 	int64_t backoff_ms; /* The delay between requests for the ID while Kubo is unavailable. */

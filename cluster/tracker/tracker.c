@@ -379,6 +379,9 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 	else if (kubo.is_unreadable)
 		problems_add(problems, PROBLEM_KUBO_UNREADABLE,
 			     fact_error("error", kubo.repo_error));
+	else if (kubo.repo_error_lasts)
+		problems_add(problems, PROBLEM_KUBO_SIZE_UNKNOWN,
+			     fact_error("error", kubo.repo_error));
 	else if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
 		 kubo.repo.repo_size >= kubo.repo.storage_max)
 		problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,

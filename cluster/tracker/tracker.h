@@ -482,6 +482,7 @@ struct tracker_kubo {
 	int64_t repo_ns;    /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
 	char repo_error[STATUS_ERROR_MAX];
+	bool repo_error_lasts; /* All refreshes have failed for at least 10 seconds. */
 	/* Kubo's multiaddresses, one per line. This must be the last field, because the function
 	 * tracker_kubo() stops copying at the end of this string. */
 	char addresses[KUBO_ADDRESSES_MAX * 144];

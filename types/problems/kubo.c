@@ -39,6 +39,14 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		"Kubo cannot read its repository, so the copies on this peer do not count: {error}",
 		{ { "; ", "check that its disk works and is mounted, and then restart Kubo" } },
 	},
+	[PROBLEM_KUBO_SIZE_UNKNOWN] = {
+		"kubo_size_unknown", SEVERITY_ERROR,
+		"Kubo does not report the size of its repository, so pinfs cannot tell what fits "
+		"on this peer: {error}",
+		{ { ". ",
+		    "Check that Datastore.StorageMax in Kubo's configuration is a size such as "
+		    "\"100GB\", and that pinfs may call repo/stat. Then restart Kubo" } },
+	},
 	[PROBLEM_KUBO_DISK_FULL] = {
 		"kubo_disk_full", SEVERITY_ERROR,
 		"Kubo's disk is full, so pins fail"

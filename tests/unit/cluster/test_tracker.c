@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "tests/lib/problems.h"
 #include "tests/unit/cluster/tracker_fixture.h"
 
 TEST_WITH(a_new_pin_is_pinned_in_its_mode, fix_setup, fix_teardown)
@@ -354,6 +355,32 @@ TEST_WITH(the_error_of_kubo_is_the_latest_one, fix_setup, fix_teardown)
 	fix_probe(f, 0);
 	tracker_kubo(f->t, &known);
 	assert_string_equal("", known.repo_error);
+}
+
+static bool reports_unknown_size(struct fix *f)
+{
+	struct problems problems = { 0 };
+
+	tracker_problems(f->t, &problems);
+	return lines_have(&problems, "what fits on this peer: invalid syntax");
+}
+
+TEST_WITH(a_lasting_error_of_repo_stat_is_a_problem, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	for (int outage = 0; outage < 2; outage++) {
+		kubo_fake_fail(f->kubo, KUBO_FAKE_STAT, -EREMOTEIO, "invalid syntax");
+		fix_probe(f, 0);
+		assert_false(reports_unknown_size(f));
+		fix_pass(f, 15);
+		fix_probe(f, 0);
+		assert_true(reports_unknown_size(f));
+		kubo_fake_fail(f->kubo, KUBO_FAKE_STAT, 0, NULL);
+		fix_probe(f, 0);
+		assert_false(reports_unknown_size(f));
+	}
 }
 
 TEST_WITH(how_full_kubo_is_is_told_once_it_is_known_each_time_that_kubo_comes, fix_setup,
