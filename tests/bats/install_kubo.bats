@@ -92,12 +92,12 @@ install() {
 	[ "$status" -eq 0 ]
 }
 
-@test "the archive comes from GitHub if Kubo's site fails, or has another one" {
+@test "the archive comes from Kubo's site if GitHub fails, or has another one" {
 	site
 	cat >"$programs/curl" <<-END
 		#!/bin/bash
-		set -- "\${@/#https:\/\/dist.ipfs.tech/$PINFS_KUBO_SITE/first}"
-		exec $(type -P curl) "\${@/#https:\/\/github.com\/ipfs\/kubo\/releases\/download/$PINFS_KUBO_SITE/kubo}"
+		set -- "\${@/#https:\/\/dist.ipfs.tech/$PINFS_KUBO_SITE}"
+		exec $(type -P curl) "\${@/#https:\/\/github.com\/ipfs\/kubo\/releases\/download/$PINFS_KUBO_SITE/first/kubo}"
 	END
 	chmod +x "$programs/curl"
 	PINFS_KUBO_SITE='' install
@@ -106,7 +106,7 @@ install() {
 	mkdir -p "$BATS_TEST_TMPDIR/site/first/kubo/v$version"
 	echo forged >"$BATS_TEST_TMPDIR/site/first/kubo/v$version/${archive##*/}"
 	PINFS_KUBO_SITE='' install
-	[[ $output == *"has a wrong checksum"*"Downloading https://github.com/"* ]]
+	[[ $output == "Downloading https://github.com/"*"has a wrong checksum"*"Downloading https://dist.ipfs.tech/"* ]]
 	[ "$("$HOME/new/ipfs")" = "$version" ]
 }
 
@@ -219,6 +219,20 @@ kubo_ended() {
 	[ "$(ipfs config Routing.Type)" = auto ]
 	[ "$(ipfs config Provide.Enabled)" = true ]
 	ipfs config Bootstrap | grep auto
+}
+
+@test "no repository is created if one of the tools for that fails" {
+	local tool
+	real_kubo
+	for tool in df od sha256sum; do
+		printf '#!/bin/sh\nexit 1\n' >"$programs/$tool"
+		chmod +x "$programs/$tool"
+		run -1 "$project/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001
+		[ ! -e "$repository" ]
+		rm "$programs/$tool"
+	done
+	"$project/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001
+	[ -s "$repository/swarm.key" ]
 }
 
 @test "a repository that is missing because its disk is not mounted is not replaced by a new one" {
