@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "archive/disk/check.h"
+#include "archive/disk/folder.h"
 #include "archive/disk/prune.h"
 #include "archive/last_save.h"
 #include "archive/peer/commands.h"
@@ -440,4 +441,9 @@ int archive_write_prometheus(struct archive *archive, struct buf *out)
 			       gauges[i].name, gauges[i].help, gauges[i].name, gauges[i].name,
 			       gauges[i].value);
 	return r;
+}
+
+bool archive_is_in(const char *path)
+{
+	return archive_folder_exists(path);
 }

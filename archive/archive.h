@@ -74,6 +74,10 @@ void archive_free(struct archive *archive);
  * -ETIMEDOUT after ten minutes without progress, -ECANCELED at a stop, or the result of @check. */
 void archive_post(struct archive *archive, struct archive_request *rq);
 
+/* Returns whether the folder @path holds an archive. It reads the disk, so the loop must not call
+ * it. */
+bool archive_is_in(const char *path);
+
 /* Returns the running or last job. The caller drops the reference to it. */
 struct archive_latest archive_latest(struct archive *archive);
 

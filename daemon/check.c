@@ -282,6 +282,9 @@ static int check_mountpoint(const char *path, const struct config *config, const
 	/* fusermount3 requires write permission, which a start gives to the owner */
 	if (access(path, W_OK) < 0 && (errno != EACCES || st.st_uid != geteuid()))
 		return err_sys(e, -errno, "%s", path);
+	r = mountpoint_refuse_archive(path, e);
+	if (r < 0)
+		return r;
 	return ownership_check_apart(absolute, config->folder, data, raft, e);
 }
 

@@ -19,6 +19,7 @@
 #include "daemon/ownership.h"
 #include "daemon/process.h"
 #include "daemon/secret.h"
+#include "daemon/subcommand.h"
 #include "fs/fs.h"
 #include "types/hash.h"
 #include "util/path.h"
@@ -173,6 +174,12 @@ static int run(struct options *options, struct err *e)
 	if (!options->debug && prctl(PR_SET_DUMPABLE, 0) < 0)
 		log_warn("cannot disable core files, which may contain secrets: %s",
 			 strerror(errno));
+	if (options->command == COMMAND_MOUNT && !options->no_mount) {
+		if (mountpoint_refuse_archive(options->mountpoint, e) < 0)
+			return EXIT_USAGE;
+		if (!getenv("PINFS_TELL_KUBO"))
+			subcommand_print_hint(options->label, options->mountpoint);
+	}
 	/* packages/pinfs-kubo asks for Kubo's address first, and then joins before it starts Kubo.
 	 */
 	if (options->invitation.len > 0 && !getenv("PINFS_TELL_KUBO") &&
@@ -242,6 +249,7 @@ int main(int argc, char **argv)
 	}
 	if (options_parse(argc, argv, &options, &e) < 0) {
 		quote_print(stderr, "pinfs: %s", e.msg);
+		subcommand_print_hint(options.label, NULL);
 		fprintf(stderr, "Try '%s --help' for the options.\n", program_command());
 		options_clear(&options);
 		return EXIT_USAGE;

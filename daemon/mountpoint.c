@@ -8,10 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/archive.h"
 #include "daemon/lockfile.h"
 #include "fs/fs.h"
 #include "util/clock.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 #define LOG_AREA "daemon"
@@ -126,6 +128,29 @@ int mountpoint_find(const struct options *options, struct mountpoint *ret, struc
 		return r;
 	ret->path = strdup(path);
 	return ret->path ? 0 : err_sys(e, -ENOMEM, "the mount point");
+}
+
+int mountpoint_refuse_archive(const char *path, struct err *e)
+{
+	const struct path by_default = default_path();
+	char absolute[PATH_MAX], word[QUOTE_WORD_MAX];
+
+	/* A peer that is mounted there may hang, and has no archive. */
+	if (!realpath(path ? path : by_default.s, absolute) || fs_is_pinfs(absolute) ||
+	    !archive_is_in(absolute))
+		return 0;
+	if (!path)
+		return err_set(
+		    e, -EINVAL,
+		    "the mount point %s holds a backup, which the mount would hide: move that "
+		    "folder, or name another mount point",
+		    by_default.s);
+	return err_set(
+	    e, -EINVAL,
+	    "the mount point holds a backup, which the mount would hide. Start %s without that "
+	    "path. Then archive/save adds to the backup, and this restores it: echo %s > "
+	    "~/pinfs/archive/restore",
+	    program_command(), quote_shell(absolute, word, sizeof(word)));
 }
 
 /* ---- the note for the next start, in case this process is killed ---- */

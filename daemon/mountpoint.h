@@ -39,6 +39,10 @@ struct mountpoint {
  * a crashed process has left there. The caller frees the path. Returns 0 or -errno. */
 int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e);
 
+/* Returns -EINVAL if the folder @path holds an archive, which a mount would hide, and otherwise 0.
+ * NULL stands for ~/pinfs. */
+int mountpoint_refuse_archive(const char *path, struct err *e);
+
 /* Writes the absolute @path to @ret, with symbolic links resolved, and creates nothing. Returns how
  * many components at the end of @path do not exist: 2 for /a/b/c if only /a exists. Returns -errno
  * if @path is invalid, or if this user may not create the missing folders. */

@@ -350,6 +350,7 @@ static int take_source(struct options *options, const char *source, const char *
 	if (strpbrk(source, "/~") || access(path_in(source, CONFIG_FILE).s, F_OK) == 0 ||
 	    errno == EACCES)
 		return options->config ? 0 : take_config(options, source, e);
+	options->label = source;
 	if (strpbrk(mountpoint, "/~"))
 		return 0;
 	log_quote(source, strlen(source), command, sizeof(command));
@@ -404,7 +405,12 @@ static int take_arguments(struct options *options, int argc, char **argv, struct
 	if (r == 0 && n > 0)
 		r = home_expand(argv[argc - 1], &options->expanded_mountpoint, e);
 	options->mountpoint = options->expanded_mountpoint;
-	return r == 0 && mounts && n > 0 ? check_word(options->mountpoint, e) : r;
+	if (r < 0 || !mounts || n == 0)
+		return r;
+	r = check_word(options->mountpoint, e);
+	if (r < 0 && n == 1)
+		options->label = argv[optind];
+	return r;
 }
 
 int options_parse(int argc, char **argv, struct options *ret, struct err *e)

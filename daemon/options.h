@@ -29,6 +29,9 @@ struct options {
 	 * pinset is printed. */
 	const char *mountpoint;
 	const char *config; /* The configuration folder, or NULL for the default folder. */
+	/* The first argument if it names no folder, or NULL. It is also set after an error, since
+	 * the user may have meant a subcommand. */
+	const char *label;
 	enum config_consensus consensus;
 	const char *bootstrap[64]; /* The addresses given with --bootstrap and --peers. */
 	size_t n_bootstrap;

@@ -140,6 +140,10 @@ int fixed_next(struct call *call, uint64_t dir, struct node_list *list, struct n
  * database of pins) cannot be read. */
 int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
 
+/* Refuses a new file or folder in the folder @dir with the -errno @code, and returns @code. The
+ * reason says what can be written there, and where files and backups go. */
+int fixed_refuse_new(struct call *call, uint64_t dir, int code);
+
 /* The folder in which rsync --delay-updates collects finished files, to rename them at the end. If
  * rsync cannot create it, rsync drops the files and still exits with 0. pins/ and state/ do not
  * allow mkdir, so pinfs pretends that this folder already exists in both. The path .~tmp~/NAME is

@@ -144,3 +144,6 @@ int fs_recover_mountpoint(const char *path, struct err *e);
 
 /* Returns whether any file system is mounted at the absolute path @path. */
 bool fs_is_mounted(const char *path);
+
+/* Does the same, but only for a mount of pinfs. */
+bool fs_is_pinfs(const char *path);

@@ -52,6 +52,13 @@ bool fs_is_mounted(const char *path)
 	return mounted_type(path, type, sizeof(type)) == 0;
 }
 
+bool fs_is_pinfs(const char *path)
+{
+	char type[64];
+
+	return mounted_type(path, type, sizeof(type)) == 0 && strncmp(type, "fuse.pinfs", 10) == 0;
+}
+
 static int mount_detach(const char *path)
 {
 	pid_t pid;
@@ -110,7 +117,7 @@ static int examine(const char *path, char absolute[PATH_MAX], struct err *e)
 	if (r == -ENOENT)
 		return 0;
 	if (!dead)
-		return strncmp(type, "fuse.pinfs", 10) == 0
+		return fs_is_pinfs(absolute)
 			   ? err_set(e, -EBUSY,
 				     "pinfs is already mounted at %s: unmount it first with "
 				     "fusermount3 -u %s",

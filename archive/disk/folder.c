@@ -194,6 +194,16 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 	    folder->path.s);
 }
 
+static int is_file_of_archive(void *arg, int folder, const char *name)
+{
+	return is_snapshot_name(name) || strcmp(name, LOCK_FILE) == 0;
+}
+
+bool archive_folder_exists(const char *path)
+{
+	return path_has(path, PACKS_FOLDER) && path_list(path, is_file_of_archive, NULL) > 0;
+}
+
 /* ---- opening it ---- */
 
 /* A command that only reads does without a lock file that it cannot open. */

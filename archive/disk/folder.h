@@ -40,6 +40,10 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 /* Does the second half of archive_folder_open. */
 int archive_folder_load(struct archive_folder *folder, struct err *e);
 
+/* Returns whether the folder @path has packs/, and a snapshot or the lock file. It needs no job,
+ * and returns false if the folder cannot be read. */
+bool archive_folder_exists(const char *path);
+
 /* Releases the lock and the memory. */
 void archive_folder_close(struct archive_folder *folder);
 

@@ -29,7 +29,8 @@ see _docs/files.md_.
 *Configuration.* The configuration folder is _FOLDER_, _$IPFS_CLUSTER_PATH_ or
 _~/.ipfs-cluster_. A _FOLDER_ without a slash is a mere label, as in *fstab*(5),
 unless it contains _service.json_. _~_ and _$HOME_ at the start of these paths
-are expanded.
+are expanded. *pinfs* has no subcommands. If a label looks like one, such as
+"restore", *pinfs* still mounts, and prints the real command.
 
 *First start.* If _~/.ipfs-cluster_ is missing or empty, a start at a terminal
 creates the configuration as *--init* does, unless *IPFS_CLUSTER_PATH* or an
@@ -45,6 +46,7 @@ contains a slash, and removes it at the end. After a crash, it stays until the
 next start, and only root can access it. An existing mount point is not changed.
 A dead FUSE mount there is detached first, and a live one of *pinfs* is an
 error. The mount point and the folders of the peer must not contain each other.
+A folder that holds an archive is refused, because the mount would hide it.
 
 Programs such as *rsync --delete* mistake an unmounted folder for an empty
 pinset. So a script should first run *test -e MOUNTPOINT/health/ready*.
@@ -436,7 +438,7 @@ meta page cannot be written, *pinfs* exits with 1. See _docs/recovery.md_.
 
 2
 	The usage, a mount option or a group is wrong, or the mount point overlaps
-	with a folder of the peer.
+	with a folder of the peer or holds an archive.
 
 75
 	The configuration folder is in use, by the process that the message names.

@@ -175,6 +175,10 @@ static int next_status(struct call *call, uint64_t dir, struct node_list *list,
 static int create_status(struct call *call, uint64_t dir, const char *name, struct handle *handle,
 			 struct node_entry *ret)
 {
+	struct cid cid;
+
+	if (pin_name_parse(name, &cid, NULL) != PIN_NAME_CID)
+		return fixed_refuse_new(call, dir, -ENOENT);
 	return call_refuse(call, -ENOENT, "pin is not part of the pinset");
 }
 
