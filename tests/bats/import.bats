@@ -32,6 +32,7 @@ result() {
 
 # bad_import FILE: succeeds if importing FILE fails and changes nothing.
 bad_import() {
+	use_gnu cp
 	refused "Invalid argument" import_dump "$1"
 	unchanged
 }
@@ -91,6 +92,7 @@ back() {
 }
 
 @test "a copy of the tree that is written back adds pins, and removes none" {
+	use_gnu cp # That of the Rust coreutils stops with an error at the first file that is refused.
 	copy=$BATS_TEST_TMPDIR/copy
 	for made in batch import; do # also while state/import reads as the last accepted dump
 		rm -rf "$copy"
@@ -169,6 +171,7 @@ copy_and_extend() {
 }
 
 @test "a program gets the error of a refused dump, whatever shell redirects it" {
+	use_gnu cat head tail
 	dump_lines 200 many >"$new.many"
 	import_dump "$new.many"
 	head -c -20 "$new" >"$new.cut"
@@ -461,6 +464,7 @@ os._exit(0)
 }
 
 @test "the time of a dump written by cp -p, mv or rsync --inplace is kept" {
+	use_gnu mv # That of the Rust coreutils keeps no time between file systems.
 	for how in "cp -p" mv "rsync -a --inplace"; do
 		cp "$new" "$BATS_TEST_TMPDIR/dump"
 		touch -d 2026-01-02T03:04:05Z "$BATS_TEST_TMPDIR/dump"
@@ -531,6 +535,7 @@ os._exit(0)
 }
 
 @test "mv restores a dump, and keeps the file if the dump is refused" {
+	use_gnu mv
 	cp "$new" "$new.moved"
 	mv "$new.moved" "$M/state/import"
 	restored
@@ -698,6 +703,7 @@ os._exit(0)
 }
 
 @test "an empty dump is refused" {
+	use_gnu cp
 	refused "Invalid argument" import_dump /dev/null
 	unchanged
 	[ "$(result state)" = '"failed"' ]
@@ -725,7 +731,7 @@ os._exit(0)
 		env --default-signal=INT bash -c 'exec cat "$1" - > "$2"' _ "$new" "$M/state/import" \
 			< <(exec sleep 60 3>&-) 3>&- &
 		writer=$!
-		wait_for 5 grep '^wchar: [1-9]' "/proc/$writer/io"
+		wait_for 5 grep '"state": "receiving"' "$M/state/import.result"
 		kill "-$signal" "$writer"
 		wait "$writer" || true
 		unchanged
@@ -774,6 +780,7 @@ os._exit(0)
 }
 
 @test "a dump that ends between two kinds of CIDs is not cut" {
+	use_gnu cp
 	sed 's/bafkrei/bafybei/' "$new" >"$new.folders"
 	cat "$new" "$new.folders" | tee "$M/state/import" >/dev/null
 	pins_are 100
@@ -825,6 +832,7 @@ os._exit(0)
 }
 
 @test "an offline peer in raft mode refuses a copy of the tree, which would begin a new cluster" {
+	use_gnu cp touch
 	skip_without_raft
 	local other copy=$BATS_TEST_TMPDIR/copy
 	other=$(mnt 3)

@@ -77,7 +77,8 @@ if [ "${1:-}" != --inside ]; then
 	# A failed test can leave files there. Unlike a clone that CI has made, this folder outlasts the run.
 	JOURNEY_FAILURES=${XDG_CACHE_HOME:-~/.cache}/pinfs/failures
 	# The system's programs come first: the wrapper of a version manager, such as pyenv, makes each start slow.
-	PATH=/usr/bin:$PATH
+	# The coreutils remain those of the caller.
+	PATH=$(dirname "$(type -P cp)"):/usr/bin:$PATH
 	export PINFS JOURNEY_ACCOUNTS JOURNEY_FAILURES
 	# The files of the tests are removed when the namespaces have ended, so that no process writes there.
 	as_root=()

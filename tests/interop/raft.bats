@@ -112,6 +112,7 @@ happened() {
 }
 
 @test "without a quorum reads work, and changes fail with the reason" {
+	use_gnu touch
 	raft_cluster 1 2 3
 	touch "$(mnt 1)/pins/$(cid_of "with a majority").json"
 	pinfs_stop "$(mnt 2)"
@@ -191,6 +192,7 @@ touch_each() {
 }
 
 @test "imports and large batches change the pinset of all members, and lose no concurrent change" {
+	use_gnu cp
 	raft_cluster 1 2 3
 
 	stage "a dump in state/import becomes the pinset of all members"
@@ -258,6 +260,7 @@ touch_each() {
 }
 
 @test "members are removed or emptied, and can join again" {
+	use_gnu touch
 	local n
 	raft_cluster 1 2 3
 	touch "$(mnt 3)/pins/$(cid_of "before the removal").json"

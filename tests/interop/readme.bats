@@ -2,7 +2,7 @@
 # The examples of README.md and docs/files.md work as they are printed, in order, on two machines with the default
 # configuration. lib/examples.bash reads them from the pages, and compares their output. The tests check their effects.
 # shellcheck disable=SC2154,SC2016 # The libraries set these variables, and the shells of the users expand the commands.
-# bats file_tags=root
+# bats file_tags=root,brief
 load ../bats/lib/common
 load ../bats/lib/source
 load lib/hosts

@@ -11,7 +11,7 @@ work_begin() {
 	mkdir "$work/running"
 	export TMPDIR=$work
 	# Unit tests would wait for syncs during half of their time. A container often has only a small /dev/shm.
-	if [ -w /dev/shm ] && [ "$(df --block-size=1G --output=avail /dev/shm | tail -n 1)" -ge 4 ]; then
+	if [ -w /dev/shm ] && [ "$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')" -ge $((4 << 20)) ]; then
 		in_memory=$(mktemp -d /dev/shm/pinfs-test.XXXXXX)
 		ln -s "$in_memory" "$work/scratch"
 	fi

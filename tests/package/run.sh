@@ -1,6 +1,7 @@
 #!/bin/bash
-# The first session of a user who has only the sources, as in the README: ./run, a folder in files/, Ctrl-C. A second
-# host that joins the cluster shows the folder. Runs in a test system, which has the packages and no network.
+# The first session of a user who has only the sources, as in the README: ./run, a pin that survives a reset, a folder in
+# files/, Ctrl-C. A second host that joins the cluster shows the folder. The optimised build must have no warning.
+# Runs in a test system, which has the packages and no network.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -52,9 +53,28 @@ for n in 1 2; do
 	on "$n" ip link set lo up
 done
 
-on 1 ./run --setup
+on 1 ./run --setup 2>&1 | tee "$homes/build.log"
+! grep -F 'warning: ' "$homes/build.log" || exit 1
 start 1
 soon test -e "$homes/1/pinfs/README"
+
+mount=$homes/1/pinfs
+cid=$(echo hello | on 1 ipfs add -Q --pin=false --cid-version=1)
+echo '{"name":"hello"}' >"$mount/pins/$cid.json"
+soon test -e "$mount/status/by/pinned/$cid.json"
+cp "$mount/state/export" "$homes/pins.json"
+mkdir "$homes/usb"
+echo "$homes/usb" >"$mount/archive/save"
+rm -r "$mount/state"
+[ ! -e "$mount/pins/$cid.json" ]
+soon grep -x 1 "$mount/health/ready"
+cp "$homes/pins.json" "$mount/state/import"
+cmp "$homes/pins.json" "$mount/state/export"
+rm -r "$mount/state"
+soon grep -x 1 "$mount/health/ready"
+echo "$homes/usb" >"$mount/archive/restore"
+[ "$(cat "$mount/files/hello")" = hello ]
+
 mkdir "$homes/1/site"
 echo '<html>' >"$homes/1/site/index.html"
 cp -r "$homes/1/site" "$homes/1/pinfs/files/"

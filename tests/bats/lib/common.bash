@@ -574,6 +574,20 @@ refused() {
 	}
 }
 
+# use_gnu PROGRAM...: gives the rest of the test GNU's version of these coreutils. A test needs that if it expects the error
+# of close(2), which the Rust coreutils ignore, or another habit of GNU. Ubuntu has them with the prefix "gnu".
+use_gnu() {
+	local name program folder=$BATS_TEST_TMPDIR/.gnu
+	mkdir -p "$folder"
+	for name; do
+		program=/usr/bin/gnu$name
+		[ -x "$program" ] || program=$(PATH=/usr/bin:/bin type -P "$name")
+		[[ $("$program" --version) == *"GNU coreutils"* ]] || skip "the $name of GNU is not installed"
+		ln -sf "$program" "$folder/$name"
+	done
+	PATH=$folder:$PATH
+}
+
 # --- the real peers ----------------------------------------------------------------------
 
 kubo_port=15001

@@ -14,7 +14,9 @@ source_folder() {
 	done
 	(cd "$1" && pwd -P >build-release/source)
 	ln -s "$PINFS" "$1/build-release/daemon/pinfs"
-	ln -s "$(type -P true)" "$BATS_TEST_TMPDIR/bin/ninja"
-	ln -s "$(type -P false)" "$BATS_TEST_TMPDIR/bin/ipfs" # install_kubo.bats has tests with Kubo
+	# A link to true or false would not do, because some coreutils are one program that acts by its name.
+	printf '#!/bin/sh\n' >"$BATS_TEST_TMPDIR/bin/ninja"
+	printf '#!/bin/sh\nexit 1\n' >"$BATS_TEST_TMPDIR/bin/ipfs" # install_kubo.bats has tests with Kubo
+	chmod +x "$BATS_TEST_TMPDIR"/bin/{ninja,ipfs}
 	PATH=$BATS_TEST_TMPDIR/bin:$PATH
 }
