@@ -61,7 +61,7 @@ static void on_closed(void *arg)
 	((struct member *)arg)->closed = true;
 }
 
-static void stop(struct member *m)
+static void stop_member(struct member *m)
 {
 	m->closed = false;
 	m->c->ops->close(m->c, on_closed, m);
@@ -81,7 +81,7 @@ static void setup(struct member *m, unsigned pins)
 	assert_int_equal(
 	    0, path_write_atomic(path_in(m->f.folder, RAFT_NEW_CLUSTER).s, "", 0, 0600, NULL));
 	start(m, FOUNDS);
-	stop(m);
+	stop_member(m);
 	t = store_fix_write(&m->f);
 	pin_init(&p);
 	for (unsigned i = 0; i < pins; i++) {
@@ -95,7 +95,7 @@ static void setup(struct member *m, unsigned pins)
 
 static void teardown(struct member *m)
 {
-	stop(m);
+	stop_member(m);
 	store_fix_teardown(&m->f);
 }
 
@@ -184,7 +184,7 @@ static void a_dump_that_a_full_disk_cuts_short_is_not_left_there(void **state)
 	struct raft_node *r;
 
 	setup(&m, PINS);
-	stop(&m);
+	stop_member(&m);
 	start(&m, FOUNDS);
 	r = raft_node_of(m.c);
 	atomic_store(&fault_full, true);
@@ -295,7 +295,7 @@ static void a_damaged_log_is_in_no_import_s_way(void **state)
 	assert_int_equal(0, truncate(path, 10));
 	assert_int_equal(0, import(&m, -1, &faulty));
 	assert_int_equal(PINS, pins_of(&m));
-	stop(&m);
+	stop_member(&m);
 	start(&m, FOUNDS);
 	assert_int_equal(PHASE_MEMBER, raft_node_of(m.c)->phase);
 	teardown(&m);

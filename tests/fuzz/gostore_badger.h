@@ -42,6 +42,7 @@ static int receive(void *arg, struct span key, struct span value)
 	assert(key.n >= 2);
 	for (size_t i = 0; i < value.n; i++)
 		sum ^= value.p[i];
+	(void)sum;
 	return 0;
 }
 

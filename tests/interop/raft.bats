@@ -260,7 +260,7 @@ touch_each() {
 }
 
 @test "members are removed or emptied, and can join again" {
-	use_gnu touch
+	use_gnu cp touch
 	local n
 	raft_cluster 1 2 3
 	touch "$(mnt 3)/pins/$(cid_of "before the removal").json"

@@ -241,7 +241,7 @@ static inline int work_list(struct content_task *t)
 	struct job *j = job_of(t);
 	char name[NAME_MAX + 1];
 	mode_t type;
-	int r = j->loaded ? 0 : content_open_folder(t, &j->open);
+	int r = j->loaded ? 0 : content_open_folder(t, O_RDONLY, &j->open);
 	size_t used = 0;
 
 	j->loaded = r == 0;

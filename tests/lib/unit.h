@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#undef stop /* cmocka 2 has a macro with this name, which many fixtures use for a function. */
+
 #define UNIT_TESTS_MAX 64
 
 extern struct CMUnitTest unit_tests[UNIT_TESTS_MAX];

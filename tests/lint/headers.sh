@@ -8,6 +8,7 @@ need pkg-config
 cc=${CC:-cc}
 read -ra flags < <(pkg-config --cflags fuse3 lmdb jansson libcurl libsodium libuv)
 flags+=(-std=gnu17 -D_GNU_SOURCE -DPINFS_VERSION='"0"' -Wall -Wextra -Wno-unused-parameter -I.)
+flags+=(-DCMOCKA_DISABLE_DEPRECATION_WARNINGS) # as in tests/meson.build
 [ "${PINFS_WERROR:-}" != true ] || flags+=(-Werror) # ./test sets that variable.
 
 # shown HEADER: whether the build covers it.
@@ -21,13 +22,8 @@ while IFS= read -r header; do
 	if ! pkg-config --exists raft && [[ $header = *raft/* || $header = tests/sim/rsim* ]]; then
 		continue
 	fi
-	# Test files include cmocka, and the four headers that it requires, before ours.
-	before=()
-	case $header in
-	tests/*) before=(stdarg stddef stdint setjmp cmocka) ;;
-	esac
 	if ! errors=$({
-		[ ${#before[@]} -eq 0 ] || printf '#include <%s.h>\n' "${before[@]}"
+		[[ $header != tests/* ]] || echo '#include "tests/lib/unit.h"' # Test files include cmocka before our headers.
 		printf '#include "%s"\n' "$header"
 	} | "$cc" "${flags[@]}" -fsyntax-only -x c - 2>&1); then
 		printf '%s does not compile alone:\n%s\n' "$header" "$errors"

@@ -14,11 +14,14 @@ struct lines {
 	size_t n;
 };
 
-static void run(const char *fmt, const char *a, const char *b)
+__attribute__((format(printf, 1, 2))) static void run(const char *fmt, ...)
 {
 	char command[1024];
+	va_list arguments;
 
-	snprintf(command, sizeof(command), fmt, a, b);
+	va_start(arguments, fmt);
+	vsnprintf(command, sizeof(command), fmt, arguments);
+	va_end(arguments);
 	assert_int_equal(system(command), 0);
 }
 
@@ -35,7 +38,7 @@ char *answer_unpack(const char *name)
 
 void answer_remove(char *folder)
 {
-	run("rm -r '%s'%s", folder, "");
+	run("rm -r '%s'", folder);
 	free(folder);
 }
 

@@ -253,7 +253,7 @@ TEST(the_quadratic_encodings_are_bounded)
 
 TEST(encode_into_a_full_buffer_changes_nothing)
 {
-	static const uint8_t bytes[5] = "abcde";
+	static const uint8_t bytes[] = { 'a', 'b', 'c', 'd', 'e' };
 
 	EACH(i, encodings)
 	{
