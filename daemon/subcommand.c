@@ -57,7 +57,6 @@ void subcommand_print_hint(const char *word, const char *mountpoint)
 	if (mountpoint)
 		quote_print(stderr,
 			    "Here, \"%s\" is only the label of a mount, which hides the files in "
-			    "its folder "
-			    "until you run: fusermount3 -u %s",
+			    "its folder until you run: fusermount3 -u %s",
 			    word, quote_shell(mountpoint, quoted, sizeof(quoted)));
 }

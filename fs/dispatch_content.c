@@ -77,9 +77,8 @@ static void reply_open(struct content_request *request, const struct content_ope
 		fuse_lowlevel_notify_store(request->fs->session,
 					   node_id(KIND_CONTENT, request->task.node), 0, &bytes,
 					   FUSE_BUF_NO_SPLICE);
-	if (opened->is_generated)
-		files_announce_size(request->fs, node_id(KIND_CONTENT, request->task.node),
-				    opened->new_size);
+	files_announce_size(request->fs, node_id(KIND_CONTENT, request->task.node),
+			    opened->new_size);
 	if (fuse_reply_open(request->req, &fi) < 0)
 		content_close(&request->task, opened->open);
 }

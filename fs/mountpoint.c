@@ -52,11 +52,16 @@ bool fs_is_mounted(const char *path)
 	return mounted_type(path, type, sizeof(type)) == 0;
 }
 
+static bool is_pinfs_type(const char *type)
+{
+	return strncmp(type, "fuse.pinfs", 10) == 0;
+}
+
 bool fs_is_pinfs(const char *path)
 {
 	char type[64];
 
-	return mounted_type(path, type, sizeof(type)) == 0 && strncmp(type, "fuse.pinfs", 10) == 0;
+	return mounted_type(path, type, sizeof(type)) == 0 && is_pinfs_type(type);
 }
 
 static int mount_detach(const char *path)
@@ -117,7 +122,7 @@ static int examine(const char *path, char absolute[PATH_MAX], struct err *e)
 	if (r == -ENOENT)
 		return 0;
 	if (!dead)
-		return fs_is_pinfs(absolute)
+		return is_pinfs_type(type)
 			   ? err_set(e, -EBUSY,
 				     "pinfs is already mounted at %s: unmount it first with "
 				     "fusermount3 -u %s",
