@@ -51,8 +51,12 @@ static bool is_mark(const struct pin_text *text)
 {
 	size_t n = 0;
 
-	while (n < text->n && !isalpha((unsigned char)text->p[n]) && !(text->p[n] & 0x80))
-		n += n + 3 <= text->n && strncasecmp(text->p + n, "[x]", 3) == 0 ? 3 : 1;
+	while (n < text->n && !isalpha((unsigned char)text->p[n]) && !(text->p[n] & 0x80)) {
+		const bool is_ticked_box = text->p[n] == '[' && n + 3 <= text->n &&
+					   strncasecmp(text->p + n, "[x]", 3) == 0;
+
+		n += is_ticked_box ? 3 : 1;
+	}
 	return n == text->n && (n == 0 || !isdigit((unsigned char)text->p[n - 1]));
 }
 
