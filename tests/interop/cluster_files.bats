@@ -119,6 +119,10 @@ same_heads() {
 	host_plug 2
 	wait_for 40 ours_has 2 "$(cid_of "not here")"
 	wait_for 20 in_step 2 1
+	# Host 2 may have missed the announcement, and the Go peer does not repeat heads that it hears from others.
+	go_pin 1 "$(cid_of "heard by both")"
+	wait_for 20 ours_has 2 "$(cid_of "heard by both")"
+	wait_for 20 ours_has 3 "$(cid_of "heard by both")"
 	wait_for 20 same_heads
 }
 
