@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 struct CMUnitTest unit_tests[UNIT_TESTS_MAX];
 
@@ -9,6 +10,11 @@ int unit_run(CMFixtureFunction setup, CMFixtureFunction teardown)
 	/* Entries without a name do not count. */
 	return cmocka_run_group_tests_name(program_invocation_short_name, unit_tests, setup,
 					   teardown);
+}
+
+unsigned unit_rounds(unsigned all)
+{
+	return getenv("PINFS_EXTENDED") ? all : (all + 4) / 5;
 }
 
 __attribute__((weak)) int main(void)

@@ -20,6 +20,10 @@ extern struct CMUnitTest unit_tests[UNIT_TESTS_MAX];
 /* Only a main that prepares something calls it; unit.c has one for all other files. */
 int unit_run(CMFixtureFunction setup, CMFixtureFunction teardown);
 
+/* Returns how often to repeat a case with other random input: @all if PINFS_EXTENDED is set, as by
+ * ./test --release, and otherwise a fifth of that. */
+unsigned unit_rounds(unsigned all);
+
 /* The head of a test; its body follows. */
 #define TEST(name) TEST_WITH(name, NULL, NULL)
 

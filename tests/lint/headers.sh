@@ -8,7 +8,7 @@ need pkg-config
 cc=${CC:-cc}
 read -ra flags < <(pkg-config --cflags fuse3 lmdb jansson libcurl libsodium libuv)
 flags+=(-std=gnu17 -D_GNU_SOURCE -DPINFS_VERSION='"0"' -Wall -Wextra -Wno-unused-parameter -I.)
-flags+=(-DCMOCKA_DISABLE_DEPRECATION_WARNINGS) # as in tests/meson.build
+flags+=(-DCMOCKA_DISABLE_DEPRECATION_WARNINGS)      # as in tests/meson.build
 [ "${PINFS_WERROR:-}" != true ] || flags+=(-Werror) # ./test sets that variable.
 
 # shown HEADER: whether the build covers it.

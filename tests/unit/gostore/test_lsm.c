@@ -151,7 +151,7 @@ static void check_flips(const char *archive, const char *kind, const char *name)
 	assert_int_equal(sum_pins(&s, false), 0);
 	right = s.sum;
 	fd = open_file(&s, name, &st);
-	for (off_t at = 0; at < st.st_size; at += st.st_size / 200 + 1) {
+	for (off_t at = 0; at < st.st_size; at += st.st_size / unit_rounds(200) + 1) {
 		flip(fd, at);
 		if (sum_pins(&s, false) == 0 ? s.sum != right : !strstr(s.e.msg, name)) {
 			print_message("byte %ld: %s\n", (long)at, s.e.msg);

@@ -17,7 +17,7 @@
 #define DELAY_MAX_MS 300
 #define WANT_MS 60000 /* period with new wants and disturbances */
 #define END_MS 200000 /* time afterwards for several rounds of requests */
-#define SEEDS 200
+#define SEEDS unit_rounds(200)
 
 struct flight { /* a message in transit */
 	struct flight *next;

@@ -277,13 +277,13 @@ static void run_with_loss(uint32_t seed, unsigned d_factor)
 
 TEST(every_message_reaches_everyone_in_spite_of_loss)
 {
-	for (uint32_t seed = 1; seed <= 60; seed++)
+	for (uint32_t seed = 1; seed <= unit_rounds(60); seed++)
 		run_with_loss(seed, 4);
 }
 
 TEST(it_does_in_a_mesh_that_is_not_full)
 {
-	for (uint32_t seed = 1; seed <= 60; seed++)
+	for (uint32_t seed = 1; seed <= unit_rounds(60); seed++)
 		run_with_loss(seed, 1);
 }
 
@@ -318,7 +318,7 @@ static void run_with_absences(uint32_t seed)
 
 TEST(who_was_away_is_told_what_it_missed)
 {
-	for (uint32_t seed = 1; seed <= 60; seed++)
+	for (uint32_t seed = 1; seed <= unit_rounds(60); seed++)
 		run_with_absences(seed);
 }
 

@@ -215,7 +215,7 @@ static int hold(void *arg, const struct bulk_counts *c, struct err *e)
 
 	atomic_store(&im->held, true);
 	while (!atomic_load(&im->going))
-		sched_yield();
+		uv_sleep(1); /* A test holds the import for seconds. */
 	return im->refusal;
 }
 

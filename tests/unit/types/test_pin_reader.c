@@ -417,6 +417,7 @@ static int read_listing(struct pin_reader *r, size_t piece, const char *begin, c
 
 TEST(a_long_list_is_taken_as_it_arrives)
 {
+	static const size_t pieces[] = { 5000, 145000, 4205000 };
 	static const struct {
 		const char *begin, *end, *message;
 	} cases[] = {
@@ -431,7 +432,8 @@ TEST(a_long_list_is_taken_as_it_arrives)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		for (size_t piece = 5000; piece < 5 * PIN_BYTES_MAX; piece *= 29) {
+		for (size_t round = 0; round < unit_rounds(3); round++) {
+			const size_t piece = pieces[(i + round) % 3];
 			struct pin_reader r;
 			struct err e = { 0 };
 			int ret = read_listing(&r, piece, cases[i].begin, cases[i].end, &e);

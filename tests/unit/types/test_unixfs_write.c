@@ -17,6 +17,7 @@
 #include "util/container.h"
 
 #define MANY 20000
+#define BLOCKS_AT_ONCE 512
 #define NAME_ROOM 64
 #define TIME_NS 1577934245678901234
 
@@ -45,7 +46,8 @@ static int keep(void *arg, const struct cid *cid, const void *p, size_t n)
 	struct folder *f = arg;
 	struct block *b;
 
-	f->blocks = realloc(f->blocks, (f->n_blocks + 1) * sizeof(*f->blocks));
+	if (f->n_blocks % BLOCKS_AT_ONCE == 0) /* With a sanitizer, each realloc copies. */
+		f->blocks = realloc(f->blocks, (f->n_blocks + BLOCKS_AT_ONCE) * sizeof(*f->blocks));
 	assert_non_null(f->blocks);
 	b = &f->blocks[f->n_blocks++];
 	cid_copy(&b->cid, cid);
@@ -277,7 +279,7 @@ static uint64_t all_bytes(const struct folder *f)
 
 TEST(random_folders_do_not_depend_on_the_order_and_have_their_names)
 {
-	for (unsigned round = 0; round < 20; round++) {
+	for (unsigned round = 0; round < unit_rounds(20); round++) {
 		struct folder f;
 		struct cid first;
 
