@@ -8,6 +8,7 @@
 # The tests run as an ordinary user with a home folder of its own; those with the tag "root" follow as
 # root, in new namespaces. JOURNEY_AS=user runs the first alone, JOURNEY_AS=root runs all as root.
 # JOURNEY_WITHOUT leaves out the tests with that tag. JOURNEY_KUBO takes the place of tests/peers/bin/ipfs.
+# JOURNEY_QUICK_JQ=yes prefers the jq of tests/peers/build.sh to that of the system.
 # If the caller is not root, there is only one user ID, and all tests run as root of a user namespace.
 set -euo pipefail
 
@@ -63,7 +64,7 @@ show_project() {
 
 if [ "${1:-}" != --inside ]; then
 	[ -f "${1:-}" ] || {
-		sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+		sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
 		exit 2
 	}
 	status=0
@@ -98,6 +99,10 @@ becoming=()
 if accounts_make; then
 	show_project
 	[ "$as" = root ] || becoming user
+fi
+# The examples of the releases always use the jq that users have.
+if [[ -n ${JOURNEY_QUICK_JQ:-} && -x $here/../peers/bin/jq/bin/jq && $file != */releases/* ]]; then
+	PATH=${file%/*/*}/peers/bin/jq/bin:$PATH
 fi
 # shellcheck source=tests/bats/lib/stacks.bash
 . "$here/lib/stacks.bash"

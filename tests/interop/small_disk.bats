@@ -73,9 +73,7 @@ while_free() {
 	local pid least=$1
 	"${@:2}" 3>&- &
 	pid=$!
-	while alive "$pid"; do
-		has_free "$1" || least=0
-	done
+	python3 -S "$project/tests/interop/lib/stays_free.py" "$disk" "$1" "$pid" || least=0
 	wait "$pid" && [ "$least" = "$1" ]
 }
 

@@ -3,7 +3,9 @@
 # of go.mod, if Go is installed, and the earlier releases of pinfs that journeys need, if the git history has them.
 # Does nothing if they are up to date.
 #
-#   tests/peers/build.sh [kubo|go|releases]
+#   tests/peers/build.sh [kubo|releases]
+#   tests/peers/build.sh go                     builds the Go programs faster, without inlining; benchmarks build them again
+#   tests/peers/build.sh jq                     takes a later jq than 1.6 from conda-forge, if micromamba is installed
 #   tests/peers/build.sh kubo-module VERSION    builds that Kubo from its Go module, as bin/ipfs-VERSION
 #   tests/peers/build.sh kubo-versions          prints the oldest and the newest supported version of Kubo
 set -euo pipefail
@@ -11,20 +13,28 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p bin
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/releases # It lets other clones reuse a build.
 
-# These settings shorten the build. The Go code stays optimised, because the benchmarks compare with it; the C code is
-# zstd, which the default settings do not use.
+# These settings shorten the build. The C code is zstd, which the default settings do not use.
+go_flags=-dwarf=false
 go_build() {
-	GOGC=400 CGO_CFLAGS=-O0 go build -mod=mod -gcflags=all=-dwarf=false -ldflags='-s -w' "$@"
+	GOGC=400 CGO_CFLAGS=-O0 go build -mod=mod "-gcflags=all=$go_flags" -ldflags='-s -w' "$@"
 }
 
 # build PROGRAM PACKAGE
 build() {
-	if [ -x "bin/$1" ] && [ ! go.mod -nt "bin/$1" ]; then
+	if [ -x "bin/$1" ] && [ ! go.mod -nt "bin/$1" ] && cmp -s "bin/$1.flags" <<<"$go_flags"; then
 		return 0
 	fi
 	echo "building $1"
 	go_build -o "$PWD/.new" "$2"
 	mv .new "bin/$1"
+	echo "$go_flags" >"bin/$1.flags"
+}
+
+# Each start of jq 1.6 takes ten times as long as with later versions, and journeys start it thousands of times.
+quick_jq() {
+	[ ! -x bin/jq/bin/jq ] && [ "$(jq --version)" = jq-1.6 ] && command -v micromamba >/dev/null || return 0
+	rm -rf bin/jq
+	micromamba create -q -y --override-channels -c conda-forge -p "$PWD/bin/jq" 'jq=1.8'
 }
 
 # The time of the file counts, and not the version, which is an older one if only conda-forge is reachable.
@@ -106,7 +116,8 @@ case ${1:-} in
 kubo) kubo ;;
 kubo-module) kubo_module "${2:?kubo-module needs a version, such as 0.42.0}" ;;
 kubo-versions) kubo_versions ;;
-go) go_peers ;;
+go) go_flags+=' -l' go_peers ;;
+jq) quick_jq ;;
 releases) releases ;;
 '')
 	kubo

@@ -85,6 +85,8 @@ class Browser:
                  '--disable-component-update', '--disable-sync', '--no-first-run', '--remote-debugging-pipe',
                  # its sandbox needs another package, or a user who may create namespaces
                  '--no-sandbox', '--window-size=1280,1000', f'--user-data-dir={profile}', '--force-renderer-accessibility', 'about:blank']
+        if 'headless-shell' in PROGRAM: # One process takes a quarter less CPU time.
+            flags = ['--single-process', '--no-zygote', '--disable-software-rasterizer', *flags]
         self.log = f'{profile}.log'
         self.process = subprocess.Popen(
             ['bash', '-c', f'exec 3<&{to_browser} 4>&{from_browser}; exec "$0" "$@"', PROGRAM, *flags],

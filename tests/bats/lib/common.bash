@@ -70,6 +70,7 @@ journey_begin() {
 		chmod a+x "$BATS_RUN_TMPDIR" "${BATS_FILE_TMPDIR%/*}" "$BATS_FILE_TMPDIR"
 	fi
 	mkdir -m 1777 "$BATS_FILE_TMPDIR/reports"
+	mkfifo -m 666 "$BATS_FILE_TMPDIR/.silent" # for poll_pause
 	# Reports of sanitizers go to files: the daemon closes its standard error when it detaches. A failed
 	# assertion is reported there, too.
 	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_abort=1:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
@@ -174,11 +175,16 @@ poll() {
 	local - end=$((SECONDS + $1 * PINFS_SLOW)) interval=5
 	shift
 	set +T # bats does not record a stack trace for each command of CMD, which takes longer than most commands
-	until jq_remembering "$@" >/dev/null 2>&1; do
+	until "${jq_wrapper[@]}" "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || return 1
-		sleep "0.$((interval / 10))$((interval % 10))"
+		poll_pause "0.$((interval / 10))$((interval % 10))"
 		interval=$((interval * 3 / 2 < 40 ? interval * 3 / 2 : 40))
 	done
+}
+
+# poll_pause SECONDS: waits between two looks at a condition. Unlike sleep, it starts no process.
+poll_pause() {
+	read -rt "$1" _ <>"$BATS_FILE_TMPDIR/.silent" || true
 }
 
 # is_later SECOND: whether that second since 1970 is over.
@@ -210,11 +216,11 @@ stays() {
 	local end=$((SECONDS + $1))
 	shift
 	while [ "$SECONDS" -le "$end" ]; do
-		jq_remembering "$@" >/dev/null || {
+		"${jq_wrapper[@]}" "$@" >/dev/null || {
 			echo "no longer: $*" >&2
 			return 1
 		}
-		sleep 0.1
+		poll_pause 0.1
 	done
 }
 
@@ -468,11 +474,11 @@ cid_of() {
 dump_lines() {
 	perl -MDigest::SHA=sha256 -e '
 		my ($n, $prefix) = @ARGV;
+		my @digits = ("a" .. "z", 2 .. 7);
+		my %pairs = map { sprintf("%010b", $_) => $digits[$_ >> 5] . $digits[$_ & 31] } 0 .. 1023;
 		for my $i (1 .. $n) {
-			my $bits = unpack("B*", "\x01\x55\x12\x20" . sha256("$prefix$i"));
-			$bits .= "0" x (-length($bits) % 5);
-			my $cid = join "", map { substr("abcdefghijklmnopqrstuvwxyz234567", oct("0b$_"), 1) }
-				$bits =~ /(.{5})/g;
+			my $bits = unpack("B*", "\x01\x55\x12\x20" . sha256("$prefix$i")) . "00";
+			my $cid = join "", @pairs{unpack "(a10)*", $bits};
 			print qq({"replication_factor_min":-1,"replication_factor_max":-1,"name":"$prefix$i",),
 				qq("mode":"recursive","shard_size":0,"user_allocations":null,),
 				qq("expire_at":"0001-01-01T00:00:00Z","metadata":null,"pin_update":null,),

@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 # jq 1.6 takes 30 ms to start, and a test that waits asks it the same question about the same text again and again.
 
+# Waits put these words before their condition. The jq of tests/peers/build.sh is faster than a remembered answer.
+jq_wrapper=(jq_remembering)
+[[ $PATH != */peers/bin/jq/bin:* ]] || jq_wrapper=()
+
 # jq_remembering CMD...: runs CMD, in which jq stands for jq_remembered.
 jq_remembering() {
 	local result_of_command=0
