@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Uploads during failures: Kubo is down, slow or full, or pinfs is killed.
+# bats file_tags=asan
 load lib/common
 load lib/http
 

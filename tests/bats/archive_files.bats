@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The files of archive/: who may use them, what they accept, how a command ends, and where the last save shows.
+# bats file_tags=asan
 # shellcheck disable=SC2016 # inner shells expand their arguments
 load lib/common
 load lib/http

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The archives in tests/stores can be restored, whatever the date is.
+# bats file_tags=asan
 load lib/common
 load lib/archive
 load lib/ipfs

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Blocks whose bytes have changed on the disk of a real Kubo: pinfs(1), DURABILITY.
+# bats file_tags=asan
 load lib/common
 load lib/ipfs
 

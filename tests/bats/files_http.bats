@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The routes with which the web page reads and changes files/, with a real Kubo.
-# bats file_tags=tsan
+# bats file_tags=tsan,asan
 load lib/common
 load lib/http
 load lib/ipfs

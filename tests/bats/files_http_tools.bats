@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The routes with which the web page compares, searches, copies and rewinds files/, with a real Kubo. rights.bats has their
 # rights, and repeated_links.bats has more of their limits.
-# bats file_tags=tsan
+# bats file_tags=tsan-release
 load lib/common
 load lib/http
 

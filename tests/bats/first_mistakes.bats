@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What a new user guesses: places for files, names of commands in the mount, and subcommands of pinfs.
+# bats file_tags=asan
 # shellcheck disable=SC2154,SC2016 # The library sets these variables, and a shell of the test expands the commands.
 load lib/common
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Metrics for Prometheus, and the limits and settings of the HTTP interfaces.
+# bats file_tags=asan
 load lib/common
 
 setup_file() {

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Input files as people save them: they are read correctly, or the message says how to convert them.
+# bats file_tags=asan
 load lib/common
 
 setup_file() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # One peer with a real Kubo: from the name of a file to the pinned content, and back.
-# bats file_tags=long
+# bats file_tags=long,asan
 load lib/common
 
 setup_file() {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Connections and streams with the real ipfs-cluster-service: identities are verified, protocols
 # are negotiated, and data flows in both directions. tests/interop/speak is our side.
+# bats file_tags=asan
 load lib/common
 
 : "${SPEAK:=$(dirname "$PINFS")/../tests/interop/speak}"

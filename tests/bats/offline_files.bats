@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/ of a peer with -o offline, while Kubo is stopped.
-# bats file_tags=root
+# bats file_tags=root,asan
 load lib/common
 
 # Leaves a home folder with two stored versions of notes, and unstored changes of notes and drafts.

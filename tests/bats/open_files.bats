@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/: an open file behaves as on a local disk, whatever happens to its name and its versions.
-# bats file_tags=tsan
+# bats file_tags=tsan,asan
 load lib/common
 load lib/ipfs
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The Pinning Service API, with `ipfs pin remote` and curl.
+# bats file_tags=asan
 load lib/common
 load lib/pinsvc
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # An open file shows one revision to every way of reading, while other programs change pins.
 
-# bats file_tags=tsan
+# bats file_tags=tsan-release
 load lib/common
 
 setup_file() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Resetting a peer, and undoing a reset.
-# bats file_tags=tsan-release
+# bats file_tags=tsan-release,asan
 load lib/common
 
 setup() {

@@ -68,6 +68,7 @@ tests() {
 	[ "$ran" = "first second smoke" ]
 }
 
+# bats test_tags=extended
 @test "./test --release continues after an interruption" {
 	once smoke 'touch "$S/reached"; exec sleep infinity'
 	bash test --release 3>&- &
@@ -106,6 +107,7 @@ tests() {
 	tests 0 "2 passed, 0 failed"
 }
 
+# bats test_tags=extended
 @test "./test --release and ./test kubo run journeys with each supported Kubo, and fail if one cannot be built" {
 	stand_in tests/peers/build.sh '[ "$1" != kubo-versions ] || echo 1.0 2.0; [ ! -e "$S/no-${2:-}" ]'
 	echo 'echo "$name ${JOURNEY_KUBO##*/}" >>"$S/kubos"' >>tests/bats/run-file.sh

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # What users see of checks and transfers: ipfs/scrub, status/damaged, and the keys of status/CID.json. The manual is
 # pinfs-tree(7).
+# bats file_tags=asan
 load lib/common
 load lib/http
 load lib/ipfs

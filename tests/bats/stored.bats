@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/: what ordinary programs write there is stored in the cluster, with a real Kubo.
-# bats file_tags=long
+# bats file_tags=long,asan
 load lib/common
 load lib/ipfs
 
@@ -391,14 +391,15 @@ collect_garbage() {
 	done >"$D/collected"
 }
 
-@test "folders are stored while Kubo collects garbage" {
+# stores_during_collections ROUNDS
+stores_during_collections() {
 	local i
 	mkdir "$D/many"
 	for i in {1..300}; do
 		echo "$i" >"$D/many/$i"
 	done
 	collect_garbage &
-	for i in {1..10}; do
+	for ((i = 1; i <= $1; i++)); do
 		echo "$i" | tee "$D/many/new" >"$D/many/$i"
 		rsync -r "$D/many" "$F/"
 		timeout $((30 * PINFS_SLOW)) sync "$F/many"
@@ -406,6 +407,15 @@ collect_garbage() {
 	touch "$D/stored"
 	wait $!
 	stored many "$D/many"
+}
+
+@test "folders are stored while Kubo collects garbage" {
+	stores_during_collections 2
+}
+
+# bats test_tags=extended
+@test "a folder is stored ten times in a row while Kubo collects garbage" {
+	stores_during_collections 10
 }
 
 @test "earlier versions stay for some days, and mv brings one back" {

@@ -70,6 +70,7 @@ versions_are_sound() {
 	grep -x "$(present bank) ok alone $(<"$D/transactions")" "$D/results"
 }
 
+# bats test_tags=extended
 @test "a version shows one moment, also while SQLite writes with a rollback journal" {
 	versions_are_sound delete
 }

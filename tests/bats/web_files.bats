@@ -137,6 +137,7 @@ photos() {
 	EOF
 }
 
+# bats test_tags=extended
 @test "scrolling through 300 photos loads at most a twentieth of the bytes of each kind of photo" {
 	local kind kinds=(6:260000 1:150000 1:20000 none:70000 large:70000) i files=() loaded
 	mkdir "$F/photos"
@@ -162,6 +163,7 @@ photos() {
 	[ "${loaded[0]}" -gt $((60 * 6000)) ] # all thumbnails that fit
 }
 
+# bats test_tags=extended
 @test "a folder of 100 000 entries has rows only for what is in view, and keeps its place when it changes" {
 	local cid
 	cid=$(python3 "$BATS_TEST_DIRNAME/lib/wide-folder.py" 100000 | kubo_rpc 'dag/import?pin-roots=true' -m $((120 * PINFS_SLOW)) -F file=@- | jq -r '.Root.Cid["/"]')

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Saves, restores and heals copies with holes. Each test has new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/hosts

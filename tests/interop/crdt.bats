@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # One cluster of a real ipfs-cluster-service (host 1) and two pinfs peers (hosts 2 and 3). It has
 # eleven pins at the start.
-# bats file_tags=root,tsan
+# bats file_tags=root,tsan,asan
 load ../bats/lib/common
 load lib/hosts
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Damaged blocks are found, reported and healed. Each test has new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154,SC2030,SC2031 # what the libraries and share_letter set
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 load lib/merge

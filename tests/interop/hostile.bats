@@ -4,7 +4,7 @@
 # and a malicious trusted peer. tests/interop/hostile.c sends the input and checks the direct reactions;
 # this file checks the state of the peer afterwards. Host 2 is attacked, host 3 is another pinfs, host 1
 # a real ipfs-cluster-service, and host 4 the address of an unrelated machine.
-# bats file_tags=root,long
+# bats file_tags=root,long,asan
 load ../bats/lib/common
 load lib/hosts
 load lib/hostile
@@ -131,6 +131,7 @@ more_descriptors() {
 	wait_for 15 few_peers
 }
 
+# bats test_tags=extended
 @test "thousands of unknown peers are forgotten again, and few of them are passed on" {
 	attack many_identities
 	lines_max=$((2 * members_max))

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # pinfs --join, peers/invite, and what the terminal says about joining. second_machine.bats adds Kubo and NAT.
 # shellcheck disable=SC2154 # The libraries set these variables.
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 

@@ -331,6 +331,7 @@ keep_apart() {
 	(cd "$(mnt "$n")" && eval "${line%%;*}" && sync files/)
 }
 
+# bats test_tags=extended
 @test "folders with trillions of paths are merged by their blocks, or refused with a remedy" {
 	move_in_apart paths folders
 	wait_for 60 grep -q '^files/paths/sub/0/0/.*conflict' "$(mnt 1)/status/conflicts"
@@ -344,6 +345,7 @@ keep_apart() {
 	wait_for 20 fails reports_limit shards merged
 }
 
+# bats test_tags=extended
 @test "a folder that has had 500 actors forgets the old ones, and is still merged" {
 	share full old:0 gone:0
 	fill_actors full

@@ -2,7 +2,7 @@
 # Folders in files/ that are not merged: those of a machine that was alone, and all without fuse.merge. Each test has
 # new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154 # what the libraries set
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 load lib/merge

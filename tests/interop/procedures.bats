@@ -351,6 +351,7 @@ as_neighbour() {
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 }
 
+# bats test_tags=extended
 @test "in raft mode, a machine with the only copy of a folder is removed, and so is a lost one" {
 	skip_without_raft
 	at alice 'src/pinfs/run --init --consensus raft'

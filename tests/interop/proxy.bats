@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The IPFS proxy: the real ipfs program uses pinfs like Kubo.
+# bats file_tags=asan
 # shellcheck disable=SC2154 # kubo_port and peers_bin are of the library
 load ../bats/lib/common
 

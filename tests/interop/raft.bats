@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A cluster of three pinfs in raft mode, on hosts 1 to 3. The last test with that cluster takes it apart; the tests
 # after it form clusters on other hosts.
-# bats file_tags=root,brief,long,tsan
+# bats file_tags=root,brief,long,tsan-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2154 # what the libraries set
 # Hostile input to a raft cluster, from a peer that has the cluster secret but has not joined. Host 2 is
 # the leader and is attacked; hosts 3 and 4 are the other members.
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

@@ -2,7 +2,7 @@
 # Members that connect through a common member (fuse.relay). Hosts 1 and 2 are reachable, and the hosts 3 to 5 are
 # behind NAT routers of their own. second_machine.bats adds Kubo.
 # shellcheck disable=SC2154 # The libraries set these variables.
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

@@ -1,6 +1,6 @@
 # RPC calls between a real Go peer (host 1) and a pinfs (host 2), as seen and caused by ipfs-cluster-ctl
 # on the Go peer.
-# bats file_tags=root
+# bats file_tags=root,asan
 load ../bats/lib/common
 load lib/hosts
 

@@ -162,6 +162,7 @@ three_machines() {
 	three_machines
 }
 
+# bats test_tags=extended
 @test "so they do in raft mode" {
 	skip_without_raft
 	at 1 "${PINFS@Q} --init --consensus raft"

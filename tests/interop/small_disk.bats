@@ -183,6 +183,7 @@ copy_or_note() {
 }
 
 # The outcome depends on whether host 2 gives up its own copy before its disk is full.
+# bats test_tags=extended
 @test "a file that only another holder has room for either fails, or is stored there" {
 	start_crdt
 	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"

@@ -41,7 +41,8 @@ def inputs_of(source):
 
 commands = collections.defaultdict(list)
 for entry in json.loads(read(os.path.join(build, "compile_commands.json"))):
-    commands[os.path.relpath(os.path.join(entry["directory"], entry["file"]))].append(entry["command"])
+    command = entry["command"].replace(os.getcwd(), ".")
+    commands[os.path.relpath(os.path.join(entry["directory"], entry["file"]))].append(command)
 
 for source in sys.stdin.read().splitlines():
     texts = [(path, hashlib.sha256(read(path)).hexdigest()) for path in inputs_of(source)]

@@ -19,8 +19,8 @@ check() {
 		keys+=("$cache/$1") files+=("$2")
 		shift 2
 	done
-	# Removes gcc's own warning options from the compile commands.
-	clang-tidy -p "$BUILD_ROOT" --quiet --extra-arg=-Wno-unknown-warning-option "${files[@]}" &&
+	# Removes gcc's own warning options from the compile commands. Optimisation would turn functions of libc into macros.
+	clang-tidy -p "$BUILD_ROOT" --quiet --extra-arg={-Wno-unknown-warning-option,-O0,-U_FORTIFY_SOURCE} "${files[@]}" &&
 		lint_record "$start" "${keys[@]}"
 }
 

@@ -11,6 +11,8 @@ project=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 . "$project/packages/install.sh"
 # shellcheck source=packages/root.sh
 . "$project/packages/root.sh"
+# shellcheck source=tests/lib/fast.sh
+. "$project/tests/lib/fast.sh"
 
 setup_file() {
 	export R=$BATS_FILE_TMPDIR/root kubo='' CCACHE_NOHASHDIR=1 cached
@@ -23,7 +25,7 @@ setup_file() {
 		return 1
 	}
 	cp -a "$cached" "$R"
-	packages/build-deb >"$BATS_FILE_TMPDIR/build.log" 2>&1 || {
+	(fast_package_environment && packages/build-deb) >"$BATS_FILE_TMPDIR/build.log" 2>&1 || {
 		tail -n 40 "$BATS_FILE_TMPDIR/build.log"
 		return 1
 	}
@@ -83,11 +85,11 @@ runs() {
 	root_booted systemctl show -P InvocationID "pinfs@$1"
 }
 
-# install_from SOURCE PREFIX [meson options]: with the options of the plain build of ./test, so that ccache has all
+# install_from SOURCE PREFIX [meson options]: with the options of the build "fast" of ./test, so that ccache has all
 # objects.
 install_from() {
 	cd "$1" || return
-	CC="ccache gcc" meson setup -Dbuildtype=debug -Dwerror=true -Dtests=disabled --prefix="$2" "${@:3}" build
+	(fast_environment && meson setup -Dbuildtype=plain -Dwerror=true -Dtests=disabled --prefix="$2" "${@:3}" build)
 	ninja -C build
 	DESTDIR=$R meson install -C build --no-rebuild --quiet
 }
@@ -160,7 +162,7 @@ site() {
 	name=$(sed -n 's/.*  \(kubo_v.*amd64.*\)/\1/p' packages/kubo.sha512)
 	version=${name#kubo_v} version=${version%%_*}
 	mkdir -p "$1/kubo/v$version"
-	tar -cz --transform 's,^,kubo/,' -C tests/peers/bin ipfs >"$1/kubo/v$version/$name"
+	tar -c -I 'gzip -1' --transform 's,^,kubo/,' -C tests/peers/bin ipfs >"$1/kubo/v$version/$name"
 	(cd "$1/kubo/v$version" && sha512sum "$name")
 }
 

@@ -1,6 +1,6 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
-foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'holes_review', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
+foreach symbol : ['__read_chk', 'actors_init', 'getpid', 'heap_begin', 'holes_review', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_many', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_local_listener', 'no_copies_keep', 'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
@@ -29,13 +29,14 @@ test('world_random', world, args: ['--test', 'random'], suite: long_sim, protoco
 test('world_attack', world, args: ['--test', 'attack'], env: { 'PINFS_SIM_SEEDS': '2' }, suite: long_sim, protocol: 'tap', timeout: 300)
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
-# Only CI runs these, on the build without a sanitizer.
-foreach run : [['raft', '101'], ['attack', '101']]
+# These run on the build without a sanitizer: more_seeds in CI, and extended only in ./test --release.
+extended_seeds = ['more_seeds', 'extended']
+foreach run : [['random', '201', '6', 'more_seeds'], ['raft', '101', '15', 'more_seeds'], ['attack', '101', '15', extended_seeds]]
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
-    env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
+    env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': run[2] }, suite: run[3], protocol: 'tap', timeout: 600)
 endforeach
 test('world_all_rules', world, args: ['--cover', 'random'], env: { 'PINFS_SIM_FIRST': '101', 'PINFS_SIM_SEEDS': '30' },
-  suite: 'more_seeds', priority: 1, protocol: 'tap', timeout: 1200)
+  suite: extended_seeds, priority: 1, protocol: 'tap', timeout: 1200)
 test('world_household', world, args: ['--test', 'household'], env: { 'PINFS_SIM_SEEDS': '1' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 
 test('world_linearizable', executable('test_linearizable', 'test_linearizable.c', 'linearizable.c', 'system/chance.c', 'system/replace.c',

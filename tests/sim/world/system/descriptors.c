@@ -112,6 +112,13 @@ REPLACE("read", ssize_t replaced_read(int fd, void *to, size_t n))
 	return system_result(descriptor->ops->read(descriptor, to, n));
 }
 
+/* With _FORTIFY_SOURCE, the product calls this in place of some reads. */
+WRAP("__read_chk", ssize_t fortified_read(int fd, void *to, size_t n, size_t room))
+{
+	need(n <= room);
+	return replaced_read(fd, to, n);
+}
+
 REPLACE("writev", ssize_t replaced_writev(int fd, const struct iovec *parts, int n_parts))
 {
 	struct descriptor *descriptor = find(fd);
