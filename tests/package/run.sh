@@ -66,7 +66,8 @@ cp "$mount/state/export" "$homes/pins.json"
 mkdir "$homes/usb"
 echo "$homes/usb" >"$mount/archive/save"
 rm -r "$mount/state"
-[ ! -e "$mount/pins/$cid.json" ]
+cmp /dev/null "$mount/state/export"
+soon test ! -e "$mount/pins/$cid.json" # The kernel keeps a name for a second.
 soon grep -x 1 "$mount/health/ready"
 cp "$homes/pins.json" "$mount/state/import"
 cmp "$homes/pins.json" "$mount/state/export"
