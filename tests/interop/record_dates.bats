@@ -51,16 +51,20 @@ leave_only_a_record() {
 	wait_for 30 has_record
 }
 
-# The change of a folder makes the peer look at its records at once.
+# The change of a folder makes the peer look at its records at once. It gives up a copy only when it has read all new
+# versions, so the changes stop when the record has ended.
 ends_record() {
-	put "$F1/other" "text$RANDOM:new"
-	sync "$F1/other"
+	if has_record; then
+		put "$F1/other" "text$RANDOM:new"
+		sync "$F1/other"
+	fi
 	fails has_record && fails kubo_pins 1 "$cid"
 }
 
 @test "the time switched off counts if another peer's clock has agreed before and afterwards" {
 	PINFS=$program cluster_start
 	leave_only_a_record
+	stays 3 has_record # A ping and a tick confirm the date meanwhile.
 	stop_both
 	set_clocks 8 0
 	PINFS=$program cluster_start
