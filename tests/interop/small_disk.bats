@@ -73,7 +73,7 @@ while_free() {
 	local pid least=$1
 	"${@:2}" 3>&- &
 	pid=$!
-	python3 -S "$project/tests/interop/lib/stays_free.py" "$disk" "$1" "$pid" || least=0
+	python3 -S "$BATS_TEST_DIRNAME/lib/stays_free.py" "$disk" "$1" "$pid" || least=0
 	wait "$pid" && [ "$least" = "$1" ]
 }
 
