@@ -14,10 +14,10 @@
 #include "tests/lib/seed.h"
 #include "types/hash.h"
 #include "types/unixfs_write.h"
+#include "util/array.h"
 #include "util/container.h"
 
 #define MANY 20000
-#define BLOCKS_AT_ONCE 512
 #define NAME_ROOM 64
 #define TIME_NS 1577934245678901234
 
@@ -46,8 +46,7 @@ static int keep(void *arg, const struct cid *cid, const void *p, size_t n)
 	struct folder *f = arg;
 	struct block *b;
 
-	if (f->n_blocks % BLOCKS_AT_ONCE == 0) /* With a sanitizer, each realloc copies. */
-		f->blocks = realloc(f->blocks, (f->n_blocks + BLOCKS_AT_ONCE) * sizeof(*f->blocks));
+	assert_int_equal(0, array_room(f->blocks, f->n_blocks));
 	assert_non_null(f->blocks);
 	b = &f->blocks[f->n_blocks++];
 	cid_copy(&b->cid, cid);
