@@ -30,7 +30,7 @@ build() {
 	echo "$go_flags" >"bin/$1.flags"
 }
 
-# Each start of jq 1.6 takes ten times as long as with later versions, and journeys start it thousands of times.
+# Each start of jq 1.6 takes six times as long as that of jq 1.8, and journeys start it thousands of times.
 quick_jq() {
 	[ ! -x bin/jq/bin/jq ] && [ "$(jq --version)" = jq-1.6 ] && command -v micromamba >/dev/null || return 0
 	rm -rf bin/jq
