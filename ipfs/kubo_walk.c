@@ -373,7 +373,7 @@ static void request_block(struct step *step, bool is_local, int64_t timeout_ms)
 static void request_remote(struct step *step)
 {
 	struct walk_call *call = step->owner;
-	/* Up to two in five requests never end if one of two holders sends wrong bytes, since Kubo
+	/* About half of the requests never end if one of two holders sends wrong bytes, since Kubo
 	 * does not always turn to the other one. So a check repeats its requests often. */
 	const int64_t timeout_ms = is_check(call) && step->n_requests > 0
 				       ? window_retry_ms(&call->window)

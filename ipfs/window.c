@@ -78,7 +78,5 @@ int64_t window_timeout_ms(const struct window *window, unsigned n_before)
 
 int64_t window_retry_ms(const struct window *window)
 {
-	const int64_t usual_ms = TIMEOUT_FACTOR * window->slow_ms;
-
-	return usual_ms > RETRY_MIN_MS ? usual_ms : RETRY_MIN_MS;
+	return window->slow_ms > RETRY_MIN_MS ? window->slow_ms : RETRY_MIN_MS;
 }

@@ -51,5 +51,6 @@ void window_note_timeout(struct window *window);
 /* Returns the timeout for a block that was requested @n_before times already. */
 int64_t window_timeout_ms(const struct window *window, unsigned n_before);
 
-/* Returns a short timeout for a repeated request, in which a block can just arrive. */
+/* Returns a short timeout for a repeated request, in which a block can just arrive. It needs no
+ * margin, since the next request takes a block that arrives later. */
 int64_t window_retry_ms(const struct window *window);

@@ -52,6 +52,7 @@ static int begin(enum request_kind kind, const struct cid *cid, bool is_local, i
 		 kubo_data_done done, void *arg, struct kubo_call **ret_call)
 {
 	static const struct kubo_call_ops ops = { .cancel = cancel };
+	const int64_t answer_ms = REQUESTS_FAKE_ROUND_MS + requests_fake.delay_ms;
 	struct request *request;
 
 	if (++requests_fake.n_started == requests_fake.refused)
@@ -63,10 +64,10 @@ static int begin(enum request_kind kind, const struct cid *cid, bool is_local, i
 	request->done = done;
 	buf_init(&request->data, 0);
 	request->status = requests_fake.serve(kind, cid, is_local, &request->data);
-	if (timeout_ms < REQUESTS_FAKE_ROUND_MS)
+	if (timeout_ms < answer_ms)
 		request->status = -ETIMEDOUT;
-	request->due_ms = requests_fake.now_ms +
-			  (request->status == -ETIMEDOUT ? timeout_ms : REQUESTS_FAKE_ROUND_MS);
+	request->due_ms =
+	    requests_fake.now_ms + (request->status == -ETIMEDOUT ? timeout_ms : answer_ms);
 	list_add_tail(&requests, &request->link);
 	requests_fake.n_by_kind[kind]++;
 	requests_fake.n_remote += !is_local;

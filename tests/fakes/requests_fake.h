@@ -30,6 +30,7 @@ struct requests_fake {
 	/* If this is set, the request with this number, counted from 1, cannot start. */
 	unsigned refused;
 	bool allows_many; /* Without this, kubo_fetch_many cannot start. */
+	int64_t delay_ms; /* Each answer takes this much longer than a round. */
 
 	unsigned n_started, n_by_kind[REQUEST_KINDS];
 	unsigned n_remote; /* the started requests that may ask other nodes */

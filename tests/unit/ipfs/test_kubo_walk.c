@@ -204,6 +204,21 @@ TEST_WITH(a_check_repeats_its_request_for_a_block_often, setup_rpc, teardown)
 	assert_in_range(root->n_reads, 10, 12);
 }
 
+TEST_WITH(a_check_repeats_its_request_as_often_on_a_busy_machine, setup_rpc, teardown)
+{
+	struct node *root = leaves(tree_file, 0, 2);
+	struct kubo_walk_options opt = options(KUBO_WALK_CHECK, root, NULL);
+	struct got got = { 0 };
+
+	root->children[1]->is_bad = true;
+	opt.patience_ms = 10000;
+	requests_fake.delay_ms = 400;
+	start(&got, opt);
+	assert_int_equal(-EIO, finish(&got));
+	assert_int_equal(2, got.result.n_healed);
+	assert_in_range(root->children[1]->n_reads, 12, 13);
+}
+
 TEST_WITH(a_repeated_request_finds_a_block_that_was_imported_meanwhile, setup_rpc, teardown)
 {
 	struct node *root = tree_leaf(1);

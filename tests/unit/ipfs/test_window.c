@@ -145,3 +145,15 @@ TEST(a_timeout_doubles_with_each_request_and_follows_the_recent_blocks)
 		window_note_arrival(&window, BLOCK, 50);
 	assert_int_equal(5000, window_timeout_ms(&window, 0));
 }
+
+TEST(a_repeated_request_lasts_as_long_as_the_slowest_recent_block)
+{
+	struct window window;
+
+	window_init(&window);
+	assert_int_equal(500, window_retry_ms(&window));
+	window_note_arrival(&window, BLOCK, 400);
+	assert_int_equal(500, window_retry_ms(&window));
+	window_note_arrival(&window, BLOCK, 2000);
+	assert_int_equal(2000, window_retry_ms(&window));
+}
