@@ -304,6 +304,16 @@ void archive_job_add_broken(struct archive_job *job, const char *path)
 	pthread_mutex_unlock(&job->lock);
 }
 
+uint64_t archive_job_broken(struct archive_job *job)
+{
+	uint64_t n;
+
+	pthread_mutex_lock(&job->lock);
+	n = job->n_broken;
+	pthread_mutex_unlock(&job->lock);
+	return n;
+}
+
 enum archive_state archive_job_state(struct archive_job *job, struct err *e)
 {
 	enum archive_state state;

@@ -115,6 +115,9 @@ int64_t archive_job_idle_ms(const struct archive_job *job);
 /* Returns the value of a counter. */
 uint64_t archive_job_counter(const struct archive_job *job, enum archive_counter counter);
 
+/* Returns the number of snapshots that the job has found to be broken. */
+uint64_t archive_job_broken(struct archive_job *job);
+
 /* Returns the state, and copies the error of a job that has ended with one to @e. */
 enum archive_state archive_job_state(struct archive_job *job, struct err *e);
 
