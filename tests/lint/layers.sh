@@ -54,6 +54,7 @@ folders/copies: folders/joining folders/versions
 folders/import: folders/versions
 archive/disk:
 archive/peer: archive/disk
+archive/view: archive/disk
 http/metrics:
 http/pinsvc:
 http/proxy:
@@ -67,6 +68,7 @@ consensus/raft: consensus consensus/raft/entries consensus/raft/libraft consensu
 public_headers='
 archive/archive.h
 archive/job.h
+archive/view/view.h
 cluster/cluster.h
 cluster/context/cluster_config.h
 cluster/context/log_events.h
