@@ -212,7 +212,7 @@ static int take_lock(struct archive_folder *folder, struct err *e)
 	const int flags = O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
 	const struct path path = path_in(folder->path.s, LOCK_FILE);
 	struct archive_job *job = folder->job;
-	int operation = rules[job->command].excludes ? LOCK_EX : LOCK_SH;
+	int r, operation = rules[job->command].excludes ? LOCK_EX : LOCK_SH;
 
 	folder->lock = ON_DISK_ERRNO(job, open(path.s, O_RDWR | O_CREAT | flags, 0600));
 	if (folder->lock < 0 && rules[job->command].writes)
@@ -221,14 +221,17 @@ static int take_lock(struct archive_folder *folder, struct err *e)
 		folder->lock = ON_DISK(job, open(path.s, O_RDONLY | flags));
 		operation = LOCK_SH;
 	}
-	/* Any other error means that the file system has no locks. */
-	if (folder->lock >= 0 &&
-	    ON_DISK_ERRNO(job, flock(folder->lock, operation | LOCK_NB)) == -EWOULDBLOCK)
+	r = folder->lock < 0 ? 0 : ON_DISK_ERRNO(job, flock(folder->lock, operation | LOCK_NB));
+	/* SMB answers with EACCES. */
+	if (r == -EWOULDBLOCK || r == -EACCES)
 		return err_set(
 		    e, -EBUSY,
 		    "another peer or program is using the archive, and has locked %.250s; "
 		    "repeat the command when it has ended",
 		    path.s);
+	if (r == -EIO || archive_io_is_outage(r))
+		return archive_io_fail(e, r, "lock", path.s);
+	/* Any other error means that the file system has no locks. */
 	return 0;
 }
 

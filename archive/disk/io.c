@@ -14,8 +14,35 @@
 #define DRAFT_SUFFIX ".tmp"
 #define LISTING_MAX ((size_t)80 << 20) /* enough for the names of PACKS_MAX packs */
 
+bool archive_io_is_outage(int r)
+{
+	switch (-r) {
+	case ECONNABORTED:
+	case ECONNREFUSED:
+	case ECONNRESET:
+	case EHOSTDOWN:
+	case EHOSTUNREACH:
+	case ENETDOWN:
+	case ENETRESET:
+	case ENETUNREACH:
+	case ENODEV:
+	case ENOMEDIUM:
+	case ENOTCONN:
+	case ENXIO:
+	case ESHUTDOWN:
+	case ESTALE:
+	case ETIMEDOUT:
+		return true;
+	default:
+		return false;
+	}
+}
+
 static const char *advice_for(int r)
 {
+	if (archive_io_is_outage(r))
+		return "the disk or its connection has failed; connect or mount that disk again, "
+		       "and repeat the command";
 	switch (r) {
 	case -ENOSPC:
 	case -EDQUOT:

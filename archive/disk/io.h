@@ -34,6 +34,9 @@ struct archive_draft {
 /* Sets @e to the error @r of an attempt to @action the file @path, with advice. Returns @r. */
 int archive_io_fail(struct err *e, int r, const char *action, const char *path);
 
+/* Returns whether the error @r says that the disk is offline. EIO can mean that too. */
+bool archive_io_is_outage(int r);
+
 /* Returns whether the error @r of a read says that the file is damaged. */
 bool archive_io_is_damage(int r);
 

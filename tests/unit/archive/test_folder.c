@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/syscall.h>
 
 #include "archive/disk/snapshot.h"
 #include "tests/lib/folder.h"
@@ -83,6 +84,35 @@ ARCHIVE_TEST(only_the_temporary_files_of_pinfs_are_deleted)
 }
 
 /* ---- the lock ---- */
+
+static int lock_error; /* the answer of the file system to flock, or 0 for the real one */
+
+int flock(int fd, int operation)
+{
+	errno = lock_error;
+	return lock_error != 0 ? -1 : (int)syscall(SYS_flock, fd, operation);
+}
+
+static int prune_with_lock_error(struct fixture *f, int error)
+{
+	int r;
+
+	lock_error = error;
+	r = fixture_run(f, ARCHIVE_PRUNE, NULL);
+	lock_error = 0;
+	return r;
+}
+
+ARCHIVE_TEST(a_command_runs_without_the_lock_only_if_the_file_system_has_no_locks)
+{
+	model_pin_file(f, "file", 1, 100);
+	fixture_save(f);
+	assert_int_equal(-EBUSY, prune_with_lock_error(f, EACCES)); /* SMB */
+	assert_int_equal(-EIO, prune_with_lock_error(f, EIO));
+	assert_int_equal(-EHOSTDOWN, prune_with_lock_error(f, EHOSTDOWN));
+	assert_int_equal(0, prune_with_lock_error(f, ENOLCK));
+	assert_int_equal(0, prune_with_lock_error(f, EOPNOTSUPP));
+}
 
 ARCHIVE_TEST(restores_share_the_lock_and_other_commands_need_it_alone)
 {
