@@ -58,7 +58,6 @@ void pack_writer_free(struct pack_writer *writer)
 	if (!writer)
 		return;
 	for (struct new_pack *pack = writer->open; pack < writer->open + PACK_KIND_NR; pack++) {
-		packs_close_file(writer->packs, pack->pack);
 		archive_draft_drop(writer->packs->job, writer->packs->path.s, &pack->draft);
 		sha256_stream_free(pack->hash);
 		buf_deinit(&pack->unwritten);
@@ -165,7 +164,7 @@ static int begin_pack(struct pack_writer *writer, struct new_pack *pack, struct 
 	if (r == 0)
 		r = packs_add_file(packs, pack->draft.name, e);
 	if (r == 0)
-		packs->all[pack->pack].is_new = true;
+		packs->all[pack->pack].is_new = packs->all[pack->pack].is_draft = true;
 	return r;
 }
 
@@ -186,8 +185,7 @@ static int end_pack(struct pack_writer *writer, struct new_pack *pack, struct er
 	char digits[SHA256_TEXT_MAX];
 	int r;
 
-	if (file->health != PACK_SOUND)
-		return archive_io_fail(e, -EIO, "read back what was written to", packs->path.s);
+	assert(file->is_draft && file->health == PACK_SOUND);
 	if (pack_index_end(&pack->index) < 0 || put_unlisted(pack, CODEC_RAW, &pack->index) < 0)
 		return lack_memory(e);
 	r = write_out(writer, pack, e);
@@ -196,12 +194,14 @@ static int end_pack(struct pack_writer *writer, struct new_pack *pack, struct er
 	assert(file->size <= PACK_BYTES_MAX && pack->index.len <= PACK_INDEX_MAX);
 	sha256_stream_end(pack->hash, digits);
 	snprintf(file->name, sizeof(file->name), "%s" PACK_SUFFIX, digits);
-	packs_close_file(packs, pack->pack);
 	r = archive_draft_commit(packs->job, packs->path.s, &pack->draft, file->name, e);
+	if (r < 0)
+		return r;
+	file->is_draft = false;
 	/* A large save must not push the files that are in use out of the cache. */
-	if (r == 0 && pack == &writer->open[PACK_OF_LEAVES])
+	if (pack == &writer->open[PACK_OF_LEAVES])
 		packs_drop_cache(packs, pack->pack);
-	return r;
+	return 0;
 }
 
 /* Makes sure that @pack is open, and has room for a block that has @n bytes with its list. */
@@ -276,14 +276,11 @@ int pack_writer_put(struct pack_writer *writer, enum pack_kind kind, const struc
 	return pack->unwritten.len >= WRITE_BYTES ? write_out(writer, pack, e) : 0;
 }
 
-int pack_writer_flush(struct pack_writer *writer, struct err *e)
+int pack_writer_end_structure(struct pack_writer *writer, struct err *e)
 {
-	int r = 0;
+	struct new_pack *pack = &writer->open[PACK_OF_STRUCTURE];
 
-	for (unsigned kind = 0; r == 0 && kind < PACK_KIND_NR; kind++)
-		if (writer->open[kind].unwritten.len > 0)
-			r = write_out(writer, &writer->open[kind], e);
-	return r;
+	return pack->draft.fd < 0 ? 0 : end_pack(writer, pack, e);
 }
 
 int pack_writer_commit(struct pack_writer *writer, struct err *e)

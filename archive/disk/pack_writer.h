@@ -37,13 +37,14 @@ void pack_writer_free(struct pack_writer *writer);
 
 /* Appends the block @cid with its @n bytes. @links are needed only if dag_links_count fails for the
  * block. If it has no links, it goes into a pack of
- * @kind. packs_find knows it at once, but packs_read only after pack_writer_flush. Returns 0
- * or -errno. */
+ * @kind. packs_find knows it at once, but packs_read only when its pack is complete.
+ * Returns 0 or -errno. */
 int pack_writer_put(struct pack_writer *writer, enum pack_kind kind, const struct cid *cid,
 		    const void *data, size_t n, const struct dag_links *links, struct err *e);
 
-/* Makes all appended blocks readable. Returns 0 or -errno. */
-int pack_writer_flush(struct pack_writer *writer, struct err *e);
+/* Completes the open pack of the blocks with links, so that a proof can read them. Returns 0 or
+ * -errno. */
+int pack_writer_end_structure(struct pack_writer *writer, struct err *e);
 
 /* Completes the open packs, and makes all names in packs/ durable. Returns 0 or -errno. */
 int pack_writer_commit(struct pack_writer *writer, struct err *e);

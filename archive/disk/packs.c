@@ -451,15 +451,14 @@ int packs_read_copy(struct packs *packs, const struct cid *cid, struct block_row
 	return r;
 }
 
-/* Tries the copies in sound packs, or else the others. A copy that is still in the buffer of the
- * writer is not bad, so it is left alone. */
+/* Tries the copies in sound packs, or else the others. A copy in a draft cannot be read, but is not
+ * bad, so it is left alone. */
 static int read_among(struct packs *packs, const struct cid *cid, bool are_sound,
 		      struct packed_block *block, struct err *e)
 {
 	each_copy (copy, packs, cid) {
 		const struct pack *pack = &packs->all[copy->pack];
-		const bool is_tried = (pack->health == PACK_SOUND) == are_sound &&
-				      !(pack->is_new && copy->offset > pack->size);
+		const bool is_tried = (pack->health == PACK_SOUND) == are_sound && !pack->is_draft;
 		const int r = is_tried ? packs_read_copy(packs, cid, copy, block, e) : 0;
 
 		if (r != 0)

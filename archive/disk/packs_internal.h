@@ -27,6 +27,7 @@ struct pack {
 	enum pack_health health;
 	bool is_hashed; /* It has been compared with its name. */
 	bool is_new;    /* This command writes it, and @size counts the written bytes. */
+	bool is_draft;  /* It is incomplete, and is not read: an rclone mount would refuse that. */
 };
 
 struct packs {

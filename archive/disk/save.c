@@ -175,7 +175,7 @@ static int copy_from(struct archive_save *save, enum archive_reach reach, struct
 	r = save->source->copy(save->source->arg, save, reach, e);
 	packs_unmark_all(save->folder.packs, MARK_CLAIMED);
 	if (r == 0)
-		r = pack_writer_flush(save->writer, e);
+		r = pack_writer_end_structure(save->writer, e);
 	return r < 0 ? r : prove_wanted(save, e);
 }
 

@@ -276,6 +276,8 @@ WRAP(int, open64, const char *path, int flags, ...)
 	if (fd < 0 || !watch.is_on)
 		return fd;
 	assert_true(fd < DESCRIPTORS_MAX && !(flags & O_TRUNC));
+	/* As on an rclone mount, a file cannot be read while it is being written. */
+	assert_true(creates || !strstr(path, ".tmp"));
 	watch.n_open++;
 	watch.written[fd] = creates ? new_file() : NULL;
 	if (creates)

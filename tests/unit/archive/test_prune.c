@@ -72,7 +72,7 @@ ARCHIVE_TEST(small_packs_are_joined)
 		model_pin_file(f, "", 2, 100);
 		fixture_save(f);
 	}
-	assert_int_equal(40, fixture_list(f->packs.s, "").n);
+	assert_int_equal(60, fixture_list(f->packs.s, "").n);
 	prune(f);
 	assert_int_equal(2, fixture_list(f->packs.s, "").n);
 }
@@ -176,6 +176,7 @@ ARCHIVE_TEST(a_prune_rewrites_a_pack_whose_index_was_damaged)
 	const struct model_block *file = model_pin_file(f, "file", 2, 100);
 
 	fixture_save(f);
+	prune(f);
 	fixture_flip(fixture_pack_of(f, &file->data, NULL).s, -10);
 	assert_changes_nothing(f, -EIO);
 	assert_run(f, ARCHIVE_CHECK, -EIO);

@@ -79,7 +79,8 @@ ARCHIVE_TEST(a_save_stores_each_block_once_in_private_car_files_that_have_their_
 	assert_int_equal(1, fixture_copies(f, list));
 	assert_int_equal(3, count_blocks(fixture_pack_of(f, &leaf->data, NULL).s));
 	packs = fixture_list(f->packs.s, "");
-	assert_int_equal(2, packs.n);
+	/* the leaves, the blocks with links of two copies, and the parts of the snapshot */
+	assert_int_equal(4, packs.n);
 	assert_int_equal(0600, folder_mode(f->packs.s, packs.names[0]));
 	assert_int_equal(0600, folder_mode(f->folder.s, "2027-01-03T02-00-00Z.car"));
 }
@@ -160,7 +161,7 @@ ARCHIVE_TEST(a_pack_with_the_longest_cids_ends_when_its_index_is_full)
 	model_pin(f, model_parent(f, CODEC_DAG_CBOR, leaves, 1100), "");
 	model_pin_with(f, &leaves[0]->cid, "", ",\"max_depth\":0");
 	round_trip(f);
-	assert_int_equal(3, fixture_list(f->packs.s, "").n);
+	assert_int_equal(4, fixture_list(f->packs.s, "").n);
 }
 
 ARCHIVE_TEST(no_block_is_written_that_is_too_large_to_be_read)
