@@ -182,7 +182,7 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 		    e, -EINVAL, "%.250s is a file; give archive/%s the folder of an archive%s",
 		    path_in(folder->path.s, folder->chosen).s, archive_command_name(job->command),
 		    rules[job->command].chooses ? ", or a snapshot TIME.car in it" : "");
-	r = ON_DISK(job, path_find(folder->path.s, PACKS_FOLDER));
+	r = ON_DISK_RETRYING(job, path_find(folder->path.s, PACKS_FOLDER));
 	if (r != 0)
 		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
 	if (job->command == ARCHIVE_SAVE)

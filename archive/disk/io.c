@@ -13,6 +13,8 @@
 #define DRAFT_DIGITS 16
 #define DRAFT_SUFFIX ".tmp"
 #define LISTING_MAX ((size_t)80 << 20) /* enough for the names of PACKS_MAX packs */
+#define ATTEMPTS_MAX 4                 /* for one read */
+#define WITNESSES_MAX 8                /* the files of one folder that are tried as a witness */
 
 bool archive_io_is_outage(int r)
 {
@@ -72,30 +74,11 @@ int archive_io_fail(struct err *e, int r, const char *action, const char *path)
 		       advice_for(r));
 }
 
-bool archive_io_is_damage(int r)
-{
-	return r == -EIO || r == -EBADMSG || r == -EUCLEAN;
-}
-
 bool archive_io_has_suffix(const char *name, const char *suffix)
 {
 	const size_t n = strlen(name), suffix_len = strlen(suffix);
 
 	return n >= suffix_len && strcasecmp(name + n - suffix_len, suffix) == 0;
-}
-
-int archive_io_open(struct archive_job *job, const char *path, uint64_t *ret_size)
-{
-	struct stat st;
-	/* Opening a device or a FIFO could have effects, or wait for ever. */
-	const int r = ON_DISK_ERRNO(job, stat(path, &st));
-
-	if (r < 0)
-		return r;
-	if (!S_ISREG(st.st_mode))
-		return -EBADMSG;
-	*ret_size = (uint64_t)st.st_size;
-	return ON_DISK_ERRNO(job, open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
 }
 
 static int add_name(void *arg, int folder, const char *name)
@@ -105,9 +88,17 @@ static int add_name(void *arg, int folder, const char *name)
 	return names->len > LISTING_MAX ? -EFBIG : buf_append(names, name, strlen(name) + 1);
 }
 
+/* Replaces the bytes of @names from @start on. */
+static int list_from(const char *folder, struct buf *names, size_t start)
+{
+	names->len = start;
+	return path_list(folder, add_name, names);
+}
+
 int archive_io_list(struct archive_job *job, const char *folder, struct buf *names, struct err *e)
 {
-	const int r = ON_DISK(job, path_list(folder, add_name, names));
+	const size_t start = names->len;
+	const int r = ON_DISK_RETRYING(job, list_from(folder, names, start));
 
 	return r < 0 ? archive_io_fail(e, r, "list", folder) : 0;
 }
@@ -119,6 +110,157 @@ int archive_io_sync_folder(struct archive_job *job, const char *folder, struct e
 	/* Some network file systems have no such call, since their server commits each change. */
 	return r == 0 || r == -EINVAL || r == -EOPNOTSUPP ? 0
 							  : archive_io_fail(e, r, "sync", folder);
+}
+
+/* ---- reading ---- */
+
+int archive_io_open(struct archive_job *job, struct archive_file *file)
+{
+	const struct path path = path_in(file->folder, file->name);
+	struct stat st;
+	/* Opening a device or a FIFO could have effects, or wait for ever. */
+	int r = ON_DISK_ERRNO(job, stat(path.s, &st));
+
+	if (r < 0)
+		return r;
+	if (!S_ISREG(st.st_mode))
+		return -EBADMSG;
+	r = ON_DISK_ERRNO(job, open(path.s, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+	if (r < 0)
+		return r;
+	file->fd = r;
+	file->size = (uint64_t)st.st_size;
+	return 0;
+}
+
+static void close_file(struct archive_job *job, struct archive_file *file)
+{
+	if (file->fd >= 0)
+		ON_DISK(job, close(file->fd));
+	file->fd = -1;
+}
+
+/* An interrupted read can leave a wrong size and wrong bytes in the caches of the kernel. */
+static int reopen(struct archive_job *job, struct archive_file *file)
+{
+	struct statx st;
+	int r;
+
+	close_file(job, file);
+	ON_DISK(job, statx(AT_FDCWD, path_in(file->folder, file->name).s, AT_STATX_FORCE_SYNC,
+			   STATX_SIZE, &st));
+	r = archive_io_open(job, file);
+	if (r == 0)
+		ON_DISK(job, posix_fadvise(file->fd, 0, 0, POSIX_FADV_DONTNEED));
+	return r;
+}
+
+/*
+ * EIO can mean a bad sector, an unplugged disk, or a lost connection, and caches answer most other
+ * calls in all three cases. A *witness* tells them apart: a file whose first byte the disk supplies
+ * before and after the failing read. It stays open meanwhile, so on sshfs it also reveals a
+ * reconnect.
+ */
+static bool is_readable(struct archive_job *job, const struct archive_file *witness)
+{
+	uint8_t byte;
+
+	ON_DISK(job, posix_fadvise(witness->fd, 0, 0, POSIX_FADV_DONTNEED));
+	return ON_DISK(job, path_read_at(witness->fd, &byte, 1, 0)) == 0;
+}
+
+/* Returns whether the file can be a witness, and then leaves it open. */
+static bool try_witness(struct archive_job *job, const char *folder, const char *name,
+			struct archive_file *ret)
+{
+	struct archive_file witness = { .folder = folder, .name = name, .fd = -1 };
+
+	if (job->is_cancelled || archive_io_open(job, &witness) < 0 || !is_readable(job, &witness))
+		close_file(job, &witness);
+	ret->fd = witness.fd;
+	return witness.fd >= 0;
+}
+
+struct candidates {
+	unsigned n;
+	char names[WITNESSES_MAX][NAME_MAX + 1];
+};
+
+static int add_candidate(void *arg, int folder, const char *name)
+{
+	struct candidates *candidates = arg;
+
+	if (archive_io_has_suffix(name, ".car"))
+		snprintf(candidates->names[candidates->n++], NAME_MAX + 1, "%s", name);
+	return candidates->n == WITNESSES_MAX;
+}
+
+static bool find_witness_in(struct archive_job *job, const char *folder, struct archive_file *ret)
+{
+	struct candidates candidates = { .n = 0 };
+
+	ON_DISK(job, path_list(folder, add_candidate, &candidates));
+	for (unsigned i = 0; i < candidates.n; i++)
+		if (try_witness(job, folder, candidates.names[i], ret))
+			return true;
+	return false;
+}
+
+/* Tries @file itself, some packs, and some snapshots. */
+static bool find_witness(struct archive_job *job, const struct archive_file *file,
+			 struct archive_file *ret)
+{
+	return try_witness(job, file->folder, file->name, ret) ||
+	       find_witness_in(job, file->packs_folder, ret) ||
+	       find_witness_in(job, path_in(file->packs_folder, "..").s, ret);
+}
+
+static int fail_reading(const struct archive_file *file, int r, struct err *e)
+{
+	const struct path path = path_in(file->folder, file->name);
+
+	if (r != -EIO)
+		return archive_io_fail(e, r, "read", path.s);
+	return err_set(e, -ENXIO, "cannot read %.250s: %s; %s", path.s, strerror(EIO),
+		       advice_for(-ENXIO));
+}
+
+int archive_io_read(struct archive_job *job, struct archive_file *file, archive_read_fn fn,
+		    void *arg, struct err *e)
+{
+	int r = archive_job_check(job, e);
+
+	if (r < 0)
+		return r;
+	if (file->fd < 0)
+		r = archive_io_open(job, file);
+	if (r == 0)
+		r = fn(arg, file, false);
+	for (unsigned n_attempts = 1; r < 0 && r != -ENOMEM; n_attempts++) {
+		struct archive_file witness = { .fd = -1 };
+		const int before = r;
+		bool has_witness, is_online;
+
+		r = archive_job_check(job, e);
+		if (r < 0)
+			return r;
+		if (n_attempts == ATTEMPTS_MAX)
+			return fail_reading(file, archive_io_is_outage(before) ? before : -EIO, e);
+		has_witness = before == -EIO && find_witness(job, file, &witness);
+		r = reopen(job, file);
+		if (r == 0)
+			r = fn(arg, file, true);
+		is_online = has_witness && r == -EIO && is_readable(job, &witness);
+		close_file(job, &witness);
+		if (r != before)
+			continue;
+		if (r == -EBADMSG || r == -EUCLEAN || is_online)
+			return 0;
+		/* Only a connection that has come back and dropped again deserves more patience. */
+		if (!has_witness)
+			break;
+	}
+	return r < 0 ? fail_reading(file, r, e) : 1;
 }
 
 /* ---- drafts ---- */

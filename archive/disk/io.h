@@ -2,6 +2,8 @@
  * Calls to the disk of an archive, which can hang (job.h). They need no more than exFAT and network
  * file systems offer: no links, no modes, and no names with special characters. Only the worker of
  * the job makes them.
+ *
+ * Only archive_io_read calls a file damaged, and only for a fault that lasts.
  */
 #pragma once
 
@@ -25,6 +27,26 @@
 		with_errno_ < 0 ? -errno : with_errno_;                                            \
 	})
 
+/* Works like ON_DISK for a call that may be repeated, and does that once after a failure. A network
+ * disk often notices a lost connection only by a failing call, and then reconnects. */
+#define ON_DISK_RETRYING(job, call)                                                                \
+	({                                                                                         \
+		const int first_ = ON_DISK(job, call);                                             \
+		first_ == -EIO || archive_io_is_outage(first_) ? ON_DISK(job, call) : first_;      \
+	})
+
+/* A pack or a snapshot that is being read. */
+struct archive_file {
+	const char *folder, *name;
+	const char *packs_folder; /* the folder packs/ of its archive */
+	int fd;                   /* It is -1 while the file is closed. The caller closes it. */
+	uint64_t size;            /* It is set when the file is opened. */
+};
+
+/* Reads a part of the open @file, and judges its bytes. It can be called again after a failure,
+ * with @is_retry. Returns 0, -EBADMSG if the bytes are wrong or missing, or another -errno. */
+typedef int (*archive_read_fn)(void *arg, const struct archive_file *file, bool is_retry);
+
 /* A file that is being written under a temporary name. */
 struct archive_draft {
 	int fd; /* -1 if there is no such file */
@@ -37,15 +59,22 @@ int archive_io_fail(struct err *e, int r, const char *action, const char *path);
 /* Returns whether the error @r says that the disk is offline. EIO can mean that too. */
 bool archive_io_is_outage(int r);
 
-/* Returns whether the error @r of a read says that the file is damaged. */
-bool archive_io_is_damage(int r);
-
 /* Returns whether @name ends with @suffix, in upper or lower case. */
 bool archive_io_has_suffix(const char *name, const char *suffix);
 
-/* Opens a file for reading, and gives its size. Returns the descriptor, -EBADMSG if it is not a
- * regular file, or another -errno. */
-int archive_io_open(struct archive_job *job, const char *path, uint64_t *ret_size);
+/* Opens @file for reading. Returns 0, -EBADMSG if it is not a regular file, or another -errno. */
+int archive_io_open(struct archive_job *job, struct archive_file *file);
+
+/*
+ * Opens @file if it is closed, and calls @fn. After a failure, it opens the file anew, and calls
+ * @fn again, without the caches of the kernel. The file is *damaged* if that fails in the same way:
+ * with wrong bytes, or with EIO while the disk supplies other bytes of the archive.
+ *
+ * Returns 1, 0 if the file is damaged, or -errno, which says nothing about the file. That is never
+ * -EIO, by which commands report damage: a disk that fails as a whole gives -ENXIO.
+ */
+int archive_io_read(struct archive_job *job, struct archive_file *file, archive_read_fn fn,
+		    void *arg, struct err *e);
 
 /* Appends the names in @folder to @names, each with a terminating zero. Returns 0 or -errno. */
 int archive_io_list(struct archive_job *job, const char *folder, struct buf *names, struct err *e);

@@ -100,6 +100,11 @@ const uint8_t *pack_window_get(struct pack_window *window, struct archive_job *j
 	return check->data;
 }
 
+void pack_window_resume(struct pack_window *window)
+{
+	window->has_failed = false;
+}
+
 void pack_window_deinit(struct pack_window *window)
 {
 	free(window->blocks);

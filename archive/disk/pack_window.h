@@ -26,5 +26,8 @@ const uint8_t *pack_window_get(struct pack_window *window, struct archive_job *j
 			       uint64_t pack_size, const struct cid *cid,
 			       const struct block_row *copy);
 
+/* Allows reading ahead again, because a failure has turned out to pass. */
+void pack_window_resume(struct pack_window *window);
+
 /* Frees the memory of @window, and leaves an empty one. */
 void pack_window_deinit(struct pack_window *window);

@@ -1,5 +1,6 @@
 #include "archive/disk/packs.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <strings.h>
@@ -36,151 +37,185 @@ void packs_close_file(struct packs *packs, uint32_t pack)
 	close_place(packs, &packs->open[pack % PACKS_OPEN_MAX]);
 }
 
-/* Returns a descriptor that the caller does not close, or -errno. */
-static int open_file(struct packs *packs, uint32_t pack)
+/* Gives the file of a pack, which may be open. keep_file must follow. */
+static struct archive_file take_file(struct packs *packs, uint32_t pack)
 {
 	struct open_pack *place = &packs->open[pack % PACKS_OPEN_MAX];
-	uint64_t size;
 
-	if (place->pack == pack)
-		return place->fd;
-	close_place(packs, place);
-	place->fd =
-	    archive_io_open(packs->job, path_in(packs->path.s, packs->all[pack].name).s, &size);
-	if (place->fd < 0)
-		return place->fd;
-	place->pack = pack;
+	assert(!packs->all[pack].is_draft);
+	if (place->pack != pack)
+		close_place(packs, place);
+	return (struct archive_file){ .folder = packs->path.s,
+				      .name = packs->all[pack].name,
+				      .packs_folder = packs->path.s,
+				      .fd = place->pack == pack ? place->fd : -1,
+				      .size = packs->all[pack].size };
+}
+
+static void keep_file(struct packs *packs, uint32_t pack, const struct archive_file *file)
+{
+	packs->open[pack % PACKS_OPEN_MAX] =
+	    (struct open_pack){ .pack = file->fd < 0 ? BLOCK_NO_PACK : pack, .fd = file->fd };
 	if (!packs->all[pack].is_new)
-		packs->all[pack].size = size;
-	return place->fd;
+		packs->all[pack].size = file->size;
 }
 
 void packs_drop_cache(struct packs *packs, uint32_t pack)
 {
-	const int fd = open_file(packs, pack);
+	struct archive_file file = take_file(packs, pack);
 
-	if (fd >= 0)
-		ON_DISK(packs->job, posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED));
+	if (file.fd >= 0 || archive_io_open(packs->job, &file) == 0)
+		ON_DISK(packs->job, posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED));
+	keep_file(packs, pack, &file);
 }
 
-/* Returns 0 if the error @r of a read is damage of the pack, and otherwise @r. */
-static int judge_failure(struct packs *packs, uint32_t pack, int r, struct err *e)
-{
-	if (!archive_io_is_damage(r))
-		return archive_io_fail(e, r, "read",
-				       path_in(packs->path.s, packs->all[pack].name).s);
-	packs_note_damage(packs, pack);
-	return 0;
-}
-
-int packs_read_bytes(struct packs *packs, uint32_t pack, uint64_t offset, void *out, size_t n,
+/* Each read of a pack goes through this function. Returns 1, 0 if the pack is damaged there, or
+ * -errno. */
+static int read_pack(struct packs *packs, uint32_t pack, archive_read_fn fn, void *arg,
 		     struct err *e)
 {
-	int fd, r = archive_job_check(packs->job, e);
+	struct archive_file file = take_file(packs, pack);
+	const int r = archive_io_read(packs->job, &file, fn, arg, e);
 
-	if (r < 0)
-		return r;
-	fd = open_file(packs, pack);
-	r = fd < 0 ? fd : ON_DISK(packs->job, path_read_at(fd, out, n, offset));
-	return r < 0 ? judge_failure(packs, pack, r, e) : 1;
+	keep_file(packs, pack, &file);
+	if (r == 0)
+		packs_note_damage(packs, pack);
+	return r;
 }
 
-/* Works like packs_read_bytes, and replaces the content of @out. */
-static int read_into(struct packs *packs, uint32_t pack, uint64_t offset, size_t n, struct buf *out,
-		     struct err *e)
+/* Replaces the content of @out by @n bytes of @file. Returns 0 or -errno. */
+static int read_into(struct archive_job *job, const struct archive_file *file, uint64_t offset,
+		     size_t n, struct buf *out)
 {
 	buf_reset(out);
 	/* An empty block has an address too. */
 	if (buf_reserve(out, n + 1) < 0)
-		return err_sys(e, -ENOMEM, "cannot read the archive");
+		return -ENOMEM;
 	out->len = n;
-	return packs_read_bytes(packs, pack, offset, out->data, n, e);
+	return ON_DISK(job, path_read_at(file->fd, out->data, n, offset));
 }
 
-/* Reads the prefix of the section at @offset. Returns 1, 0 if there is none, or -errno. */
-static int read_prefix(struct packs *packs, uint32_t pack, uint32_t offset, struct pack_entry *ret,
-		       struct err *e)
+/* Reads the prefix of the section at @offset. Returns 0, -EBADMSG if there is none, or -errno. */
+static int read_prefix(struct archive_job *job, const struct archive_file *file, uint32_t offset,
+		       struct pack_entry *ret)
 {
-	const uint64_t size = packs->all[pack].size, left = size > offset ? size - offset : 0;
+	const uint64_t left = file->size > offset ? file->size - offset : 0;
 	uint8_t prefix[PACK_PREFIX_MAX];
 	const size_t n = left < sizeof(prefix) ? left : sizeof(prefix);
-	const int r = packs_read_bytes(packs, pack, offset, prefix, n, e);
+	int r = ON_DISK(job, path_read_at(file->fd, prefix, n, offset));
 
-	if (r <= 0)
-		return r;
-	return pack_read_prefix(prefix, n, offset, ret) == 0 && ret->offset + ret->size <= size;
+	if (r == 0)
+		r = pack_read_prefix(prefix, n, offset, ret);
+	return r == 0 && ret->offset + ret->size > file->size ? -EBADMSG : r;
 }
 
-static int compare_with_name(struct packs *packs, uint32_t pack, struct err *e)
+/* ---- comparing a pack with its name ---- */
+
+/* A pack is hashed in parts, so that a lost connection costs only one of them. */
+struct hashing {
+	struct archive_job *job;
+	struct sha256_stream *hash;
+	struct buf part;
+	uint64_t offset; /* the bytes that @hash has got */
+	unsigned n_mismatches;
+	bool has_matched;
+};
+
+/* A wrong hash can come from any part, so its retry is a second pass, whose result is final. */
+static int try_next_part(void *arg, const struct archive_file *file, bool is_retry)
 {
-	const uint64_t size = packs->all[pack].size;
-	struct sha256_stream *hash = sha256_stream_new();
-	uint8_t *data = malloc(size < READ_BYTES ? size : READ_BYTES);
+	struct hashing *hashing = arg;
+	const uint64_t left = file->size > hashing->offset ? file->size - hashing->offset : 0;
+	const size_t n = left < READ_BYTES ? left : READ_BYTES;
 	char digits[SHA256_TEXT_MAX];
-	int r = hash && data ? 1 : err_sys(e, -ENOMEM, "cannot read the archive");
+	int r;
 
-	packs_drop_cache(packs, pack);
-	for (uint64_t offset = 0; r > 0 && offset < size; offset += READ_BYTES) {
-		const size_t n = size - offset < READ_BYTES ? size - offset : READ_BYTES;
-
-		r = packs_read_bytes(packs, pack, offset, data, n, e);
-		if (r > 0)
-			sha256_stream_add(hash, data, n);
-	}
-	if (r > 0) {
-		sha256_stream_end(hash, digits);
-		if (strncasecmp(packs->all[pack].name, digits, PACK_HASH_DIGITS) != 0)
-			packs_note_damage(packs, pack);
-	}
-	sha256_stream_free(hash);
-	free(data);
-	return r < 0 ? r : 0;
+	if (hashing->n_mismatches == 2)
+		return -EBADMSG;
+	r = read_into(hashing->job, file, hashing->offset, n, &hashing->part);
+	if (r < 0)
+		return r;
+	sha256_stream_add(hashing->hash, hashing->part.data, n);
+	hashing->offset += n;
+	if (n < left)
+		return 0;
+	sha256_stream_end(hashing->hash, digits);
+	hashing->has_matched = strncasecmp(file->name, digits, PACK_HASH_DIGITS) == 0;
+	if (hashing->has_matched)
+		return 0;
+	hashing->offset = 0;
+	hashing->n_mismatches++;
+	return -EBADMSG;
 }
 
 int packs_hash_file(struct packs *packs, uint32_t pack, struct err *e)
 {
 	struct pack *file = &packs->all[pack];
+	struct hashing hashing = { .job = packs->job, .part = BUF_INIT(0) };
+	int r = 1;
 
 	if (file->is_hashed || file->is_new || file->health != PACK_SOUND)
 		return 0;
-	file->is_hashed = true;
-	return compare_with_name(packs, pack, e);
+	hashing.hash = sha256_stream_new();
+	if (!hashing.hash)
+		return err_sys(e, -ENOMEM, "cannot read the archive");
+	packs_drop_cache(packs, pack);
+	while (r > 0 && !hashing.has_matched)
+		r = read_pack(packs, pack, try_next_part, &hashing, e);
+	file->is_hashed = r >= 0;
+	sha256_stream_free(hashing.hash);
+	buf_deinit(&hashing.part);
+	return r < 0 ? r : 0;
 }
 
 /* ---- listing the blocks of a pack ---- */
 
-/* Returns 1 with a cursor over @bytes, 0 if the pack has no valid index, or -errno. */
-static int read_index(struct packs *packs, uint32_t pack, struct buf *bytes, struct pack_index *ret,
-		      struct err *e)
-{
-	const uint64_t size = packs->all[pack].size;
-	uint8_t tail[PACK_TAIL_BYTES];
-	int n, r;
+struct listing {
+	struct archive_job *job;
+	struct buf bytes;
+	struct pack_index index; /* a cursor over @bytes */
+	struct pack_entry entry; /* the latest one */
+};
 
-	if (size < sizeof(tail))
-		return 0;
-	r = packs_read_bytes(packs, pack, size - sizeof(tail), tail, sizeof(tail), e);
-	if (r <= 0)
-		return r;
-	n = pack_index_size(tail, size);
+static int try_index(void *arg, const struct archive_file *file, bool is_retry)
+{
+	struct listing *listing = arg;
+	struct buf *bytes = &listing->bytes;
+	int r, n;
+
+	if (file->size < PACK_TAIL_BYTES)
+		return -EBADMSG;
+	r = read_into(listing->job, file, file->size - PACK_TAIL_BYTES, PACK_TAIL_BYTES, bytes);
+	n = r < 0 ? r : pack_index_size(bytes->data, file->size);
 	if (n < 0)
-		return 0;
-	r = read_into(packs, pack, size - (uint64_t)n, (size_t)n, bytes, e);
-	return r <= 0 ? r : pack_index_begin(ret, bytes->data, bytes->len, size) == 0;
+		return n;
+	r = read_into(listing->job, file, file->size - (uint64_t)n, (size_t)n, bytes);
+	return r < 0 ? r : pack_index_begin(&listing->index, bytes->data, bytes->len, file->size);
+}
+
+static int try_next_section(void *arg, const struct archive_file *file, bool is_retry)
+{
+	struct listing *listing = arg;
+	struct pack_entry next;
+	const int r =
+	    read_prefix(listing->job, file, listing->entry.offset + listing->entry.size, &next);
+
+	if (r == 0)
+		listing->entry = next;
+	return r;
 }
 
 static int scan(struct packs *packs, uint32_t pack, pack_entry_fn fn, void *arg, struct err *e)
 {
-	struct pack_entry entry = { .offset = PACK_HEAD_BYTES };
+	struct listing listing = { .job = packs->job, .entry.offset = PACK_HEAD_BYTES };
 
-	packs_note_damage(packs, pack);
 	/* Each block can be followed by the list of its links. */
 	for (unsigned i = 0; i < 2 * PACK_BLOCKS_MAX; i++) {
-		int r = read_prefix(packs, pack, entry.offset + entry.size, &entry, e);
+		int r = read_pack(packs, pack, try_next_section, &listing, e);
 
 		if (r <= 0)
 			return r;
-		r = fn(arg, pack, &entry, e);
+		r = fn(arg, pack, &listing.entry, e);
 		if (r != 0)
 			return r;
 	}
@@ -189,20 +224,15 @@ static int scan(struct packs *packs, uint32_t pack, pack_entry_fn fn, void *arg,
 
 int packs_each_entry(struct packs *packs, uint32_t pack, pack_entry_fn fn, void *arg, struct err *e)
 {
-	struct buf bytes = BUF_INIT(0);
-	struct pack_index index;
-	struct pack_entry entry;
-	int r = open_file(packs, pack);
+	struct listing listing = { .job = packs->job, .bytes = BUF_INIT(0) };
+	int r = read_pack(packs, pack, try_index, &listing, e);
 
-	if (r < 0)
-		return judge_failure(packs, pack, r, e);
-	r = read_index(packs, pack, &bytes, &index, e);
 	if (r == 0)
 		r = scan(packs, pack, fn, arg, e);
 	else if (r > 0)
-		for (r = 0; r == 0 && pack_index_next(&index, &entry);)
-			r = fn(arg, pack, &entry, e);
-	buf_deinit(&bytes);
+		for (r = 0; r == 0 && pack_index_next(&listing.index, &listing.entry);)
+			r = fn(arg, pack, &listing.entry, e);
+	buf_deinit(&listing.bytes);
 	return r;
 }
 
@@ -355,84 +385,92 @@ void packs_count_unhashed(struct packs *packs, const struct cid *cid)
 	archive_job_count(packs->job, ARCHIVE_BLOCKS_UNHASHED, 1);
 }
 
-/* Reads the section after @copy. Returns 1, 0 if that is no intact block, or -errno. */
-static int read_link_list(struct packs *packs, const struct block_row *copy, struct buf *out,
-			  struct err *e)
+struct reading {
+	struct packs *packs;
+	const struct cid *cid;
+	const struct block_row *copy;
+	struct packed_block *block;
+};
+
+/* Reads the section after the copy. Returns 0, -EBADMSG if that is no intact block, or -errno. */
+static int read_link_list(const struct reading *reading, const struct archive_file *file)
 {
+	struct archive_job *job = reading->packs->job;
+	struct buf *out = &reading->block->link_list;
 	struct pack_entry entry;
 	struct cid hashed;
-	int r = read_prefix(packs, copy->pack, copy->offset + copy->size, &entry, e);
+	int r = read_prefix(job, file, reading->copy->offset + reading->copy->size, &entry);
 
-	if (r > 0)
-		r = read_into(packs, copy->pack, entry.offset, entry.size, out, e);
-	if (r <= 0)
-		return r;
-	cid_of_block(CODEC_DAG_CBOR, out->data, out->len, &hashed);
-	return out->len > 0 && cid_equal(&hashed, &entry.cid);
-}
-
-/* Returns 1 if the bytes of a copy are right, 0 if not, or -errno. If pinfs cannot compute the hash
- * function, only the name of the pack vouches for them. But Kubo hashes what a command gives it. */
-static int verify(struct packs *packs, const struct cid *cid, uint32_t pack, const struct buf *data,
-		  struct err *e)
-{
-	const enum archive_command command = packs->job->command;
-	int r;
-
-	if (cid_block_is_damaged(cid, data->data, data->len))
-		return 0;
-	if (cid_block_can_check(cid) || command == ARCHIVE_RESTORE || command == ARCHIVE_HEAL)
-		return 1;
-	r = packs_hash_file(packs, pack, e);
-	return r < 0 ? r : packs->all[pack].health == PACK_SOUND;
-}
-
-/* Replaces the content of @out by a copy. Returns 1 if its bytes are right, 0 if not, or -errno.
- * Blocks with links have their own packs, and would only interrupt the sequence of the leaves. */
-static int read_verified(struct packs *packs, const struct cid *cid, const struct block_row *copy,
-			 struct buf *out, struct err *e)
-{
-	const struct pack *file = &packs->all[copy->pack];
-	const uint8_t *hashed = NULL;
-	int r = archive_job_check(packs->job, e);
-
+	if (r == 0)
+		r = read_into(job, file, entry.offset, entry.size, out);
 	if (r < 0)
 		return r;
-	if (!copy->has_links && copy->size > 0 && !file->is_new && file->health == PACK_SOUND) {
-		const int fd = open_file(packs, copy->pack);
-
-		if (fd < 0)
-			return judge_failure(packs, copy->pack, fd, e);
-		hashed = pack_window_get(&packs->window, packs->job, fd, file->size, cid, copy);
-	}
-	if (hashed) {
-		buf_reset(out);
-		r = buf_append(out, hashed, copy->size);
-		return r < 0 ? err_sys(e, r, "cannot read the archive") : 1;
-	}
-	r = read_into(packs, copy->pack, copy->offset, copy->size, out, e);
-	return r <= 0 ? r : verify(packs, cid, copy->pack, out, e);
+	cid_of_block(CODEC_DAG_CBOR, out->data, out->len, &hashed);
+	return out->len > 0 && cid_equal(&hashed, &entry.cid) ? 0 : -EBADMSG;
 }
 
-/* Returns 1 if the copy has the right hash and no links that the index conceals, 0 if not, or
- * -errno. */
-static int read_and_judge(struct packs *packs, const struct cid *cid, const struct block_row *copy,
-			  struct packed_block *block, struct err *e)
+/* Reads the bytes of the copy. Returns 0, -EBADMSG if their hash is wrong, or -errno. Blocks with
+ * links have their own packs, and would only interrupt the sequence of the leaves. */
+static int read_data(const struct reading *reading, const struct archive_file *file, bool is_retry)
 {
-	int n_links, r = read_verified(packs, cid, copy, &block->data, e);
+	const struct block_row *copy = reading->copy;
+	struct packs *packs = reading->packs;
+	const struct pack *pack = &packs->all[copy->pack];
+	struct buf *out = &reading->block->data;
+	const uint8_t *hashed = NULL;
+	int r;
+
+	if (!is_retry && !copy->has_links && copy->size > 0 && !pack->is_new &&
+	    pack->health == PACK_SOUND)
+		hashed = pack_window_get(&packs->window, packs->job, file->fd, file->size,
+					 reading->cid, copy);
+	if (hashed) {
+		buf_reset(out);
+		return buf_append(out, hashed, copy->size);
+	}
+	r = read_into(packs->job, file, copy->offset, copy->size, out);
+	if (r < 0)
+		return r;
+	if (is_retry)
+		pack_window_resume(&packs->window);
+	return cid_block_is_damaged(reading->cid, out->data, out->len) ? -EBADMSG : 0;
+}
+
+/* A copy must have the right hash, and no links that the index conceals. */
+static int try_copy(void *arg, const struct archive_file *file, bool is_retry)
+{
+	const struct reading *reading = arg;
+	struct packed_block *block = reading->block;
+	int n_links, r = read_data(reading, file, is_retry);
 
 	buf_reset(&block->link_list);
-	if (r <= 0)
+	if (r < 0)
 		return r;
-	n_links = dag_links_count(cid_codec(cid), block->data.data, block->data.len);
+	n_links = dag_links_count(cid_codec(reading->cid), block->data.data, block->data.len);
 	if (n_links < 0) {
-		r = read_link_list(packs, copy, &block->link_list, e);
-		if (r <= 0)
+		r = read_link_list(reading, file);
+		if (r < 0)
 			return r;
 		n_links =
 		    dag_links_count(CODEC_DAG_CBOR, block->link_list.data, block->link_list.len);
 	}
-	return n_links == 0 || (n_links > 0 && copy->has_links);
+	return n_links == 0 || (n_links > 0 && reading->copy->has_links) ? 0 : -EBADMSG;
+}
+
+/* Returns 1 if the copy is right, 0 if not, or -errno. If pinfs cannot compute the hash function,
+ * only the name of the pack vouches for its bytes. But Kubo hashes what a command gives it. */
+static int read_and_judge(struct packs *packs, const struct cid *cid, const struct block_row *copy,
+			  struct packed_block *block, struct err *e)
+{
+	const enum archive_command command = packs->job->command;
+	struct reading reading = { packs, cid, copy, block };
+	int r = read_pack(packs, copy->pack, try_copy, &reading, e);
+
+	if (r <= 0 || cid_block_can_check(cid) || command == ARCHIVE_RESTORE ||
+	    command == ARCHIVE_HEAL)
+		return r;
+	r = packs_hash_file(packs, copy->pack, e);
+	return r < 0 ? r : packs->all[copy->pack].health == PACK_SOUND;
 }
 
 int packs_read_copy(struct packs *packs, const struct cid *cid, struct block_row *copy,

@@ -4,7 +4,8 @@
  *
  * A block can have several copies. Each is hashed before use, and a read tries the next one if a
  * copy is bad. A *damaged* pack, which has that suffix, a bad index or a bad block, still supplies
- * its intact blocks, but none of them counts without a read.
+ * its intact blocks, but none of them counts without a read. Only a lasting fault is damage (io.h).
+ * After an error of the disk, the packs stay usable, and a later read tries again.
  *
  * Only the worker of the job uses the packs, and owns them. Each function can wait for the
  * archive's disk (job.h). Errors other than the documented ones end the command: the job was

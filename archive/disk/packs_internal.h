@@ -54,10 +54,6 @@ typedef int (*pack_entry_fn)(void *arg, uint32_t pack, const struct pack_entry *
 int packs_each_entry(struct packs *packs, uint32_t pack, pack_entry_fn fn, void *arg,
 		     struct err *e);
 
-/* Reads @n bytes of a pack. Returns 1, 0 if the pack is damaged there, or -errno. */
-int packs_read_bytes(struct packs *packs, uint32_t pack, uint64_t offset, void *out, size_t n,
-		     struct err *e);
-
 /* Returns the row of the copy that @entry of @pack describes, or NULL. */
 struct block_row *packs_row_of(const struct packs *packs, uint32_t pack,
 			       const struct pack_entry *entry);

@@ -81,7 +81,7 @@ int archive_place_find(struct archive_job *job, struct path *folder, char file[N
 	while ((r = take_name(rest, file)) == 0 && file[0]) {
 		const struct path next = path_in(folder->s, file);
 
-		r = ON_DISK(job, look_at(next.s, &found));
+		r = ON_DISK_RETRYING(job, look_at(next.s, &found));
 		if (r < 0)
 			return archive_io_fail(e, r, "open", next.s);
 		if (has_mount && found.stx_dev_major == mount.stx_dev_major &&

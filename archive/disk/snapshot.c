@@ -110,26 +110,40 @@ static int parse_root(struct archive_snapshot *snapshot, const uint8_t *data, si
 	}
 	if (car_put_head(again, &hashed) < 0 || car_put_block(again, &hashed, block.p, block.n) < 0)
 		return -ENOMEM;
-	snapshot->is_damaged = again->len != n || memcmp(again->data, data, n) != 0;
+	if (again->len != n || memcmp(again->data, data, n) != 0)
+		return -EBADMSG;
 	return cid_defined(&snapshot->info_file) ? 0 : -EBADMSG;
 }
 
-static int read_root(struct archive_snapshot *snapshot)
+/* Reads the file into the snapshot @arg. Returns 0, -EBADMSG unless it is intact, or -errno. */
+static int try_root(void *arg, const struct archive_file *file, bool is_retry)
 {
-	struct archive_job *job = snapshot->folder->job;
+	struct archive_snapshot *snapshot = arg;
 	uint8_t data[SNAPSHOT_FILE_MAX];
 	struct buf again = BUF_INIT(0);
-	uint64_t size;
-	const int fd = archive_io_open(job, snapshot->path.s, &size);
-	int r;
+	int r = -EBADMSG;
 
-	if (fd < 0)
-		return fd;
-	r = size > sizeof(data) ? -EBADMSG : ON_DISK(job, path_read_at(fd, data, size, 0));
-	ON_DISK(job, close(fd));
+	snapshot->content.len = snapshot->info_file.len = snapshot->dump_file.len = 0;
+	if (file->size <= sizeof(data))
+		r = ON_DISK(snapshot->folder->job, path_read_at(file->fd, data, file->size, 0));
 	if (r == 0)
-		r = parse_root(snapshot, data, size, &again);
+		r = parse_root(snapshot, data, file->size, &again);
 	buf_deinit(&again);
+	return r;
+}
+
+/* Returns 1, 0 if the file is damaged, or -errno. */
+static int read_root(struct archive_snapshot *snapshot, const char *name, struct err *e)
+{
+	const struct archive_folder *folder = snapshot->folder;
+	struct archive_file file = { .folder = folder->path.s,
+				     .name = name,
+				     .packs_folder = folder->packs->path.s,
+				     .fd = -1 };
+	const int r = archive_io_read(folder->job, &file, try_root, snapshot, e);
+
+	if (file.fd >= 0)
+		ON_DISK(folder->job, close(file.fd));
 	return r;
 }
 
@@ -253,10 +267,12 @@ int archive_snapshot_open(struct archive_snapshot *snapshot, struct archive_fold
 	init(snapshot, folder);
 	snapshot->path = path_in(folder->path.s, name);
 	snapshot->time = named_time != 0 ? named_time : clock_now_ns() / 1000000000;
-	r = read_root(snapshot);
+	r = read_root(snapshot, name, e);
 	if (r < 0)
-		return archive_io_is_damage(r) ? refuse_unreadable(snapshot, e)
-					       : archive_io_fail(e, r, "read", snapshot->path.s);
+		return r;
+	if (!cid_defined(&snapshot->info_file))
+		return refuse_unreadable(snapshot, e);
+	snapshot->is_damaged = r == 0;
 	r = read_file(folder->packs, &snapshot->info_file, &snapshot->info, e);
 	if (r < 0)
 		return r;

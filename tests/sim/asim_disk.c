@@ -28,11 +28,18 @@ static struct asim_file a_folder, *all_files;
 static struct asim_disk disk;
 static const char *root;
 static uint64_t capacity;
+static struct asim_outage outage;
+static struct bad_sector {
+	ino_t inode; /* or 0 */
+	uint64_t offset;
+} bad_sector;
 
 static struct watch {
 	bool is_on, has_hit;
 	enum asim_fault fault;
 	unsigned calls_left, n_open;
+	unsigned n_failed; /* the calls that have failed in the present outage */
+	bool is_stale[DESCRIPTORS_MAX];
 	struct asim_file *written[DESCRIPTORS_MAX];
 } watch;
 
@@ -147,6 +154,7 @@ void asim_disk_start(const char *path, const char *folder)
 	root = path;
 	capacity = (uint64_t)1 << 40;
 	disk.n_names = 0;
+	bad_sector.inode = 0;
 	watch.is_on = false;
 	give_name(folder, &a_folder);
 	rebuild();
@@ -246,12 +254,50 @@ bool asim_disk_unwatch(void)
 	return watch.has_hit;
 }
 
+void asim_disk_plan_outage(struct asim_outage plan)
+{
+	outage = plan;
+}
+
+void asim_disk_spoil_sector(const char *path, uint64_t offset)
+{
+	struct stat st = { .st_ino = 0 };
+
+	assert_true(!path || lstat(path, &st) == 0);
+	bad_sector = (struct bad_sector){ st.st_ino, offset };
+}
+
+static bool is_offline(void)
+{
+	if (outage.error == 0 || watch.calls_left > 0) {
+		watch.calls_left -= outage.error != 0;
+		return false;
+	}
+	memset(watch.is_stale, true, sizeof(watch.is_stale));
+	watch.has_hit = true;
+	if (++watch.n_failed == outage.n_failing) {
+		watch.n_failed = 0;
+		watch.calls_left = outage.n_working;
+	}
+	errno = outage.error;
+	return true;
+}
+
+/* Returns whether the answer to the next call gets lost after the disk has carried it out. */
+static bool loses_answer(void)
+{
+	return watch.is_on && watch.fault == ASIM_OUTAGE && outage.error != 0 &&
+	       outage.is_carried_out && watch.calls_left == 0 && watch.n_failed == 0;
+}
+
 /* A kill at a read leaves the same files as one at the next change. */
 static bool fails(enum call_kind kind)
 {
 	if (!watch.is_on || watch.fault == ASIM_NO_FAULT ||
 	    (watch.fault == ASIM_ENOSPC && kind != CALL_WRITES))
 		return false;
+	if (watch.fault == ASIM_OUTAGE)
+		return is_offline();
 	if (watch.has_hit && watch.fault == ASIM_EIO)
 		return false;
 	if (!watch.has_hit &&
@@ -259,6 +305,16 @@ static bool fails(enum call_kind kind)
 		return false;
 	errno = watch.fault == ASIM_ENOSPC ? ENOSPC : EIO;
 	watch.has_hit = true;
+	return true;
+}
+
+static bool fails_on(int fd, enum call_kind kind)
+{
+	if (fails(kind))
+		return true;
+	if (!watch.is_on || !watch.is_stale[fd])
+		return false;
+	errno = outage.error;
 	return true;
 }
 
@@ -279,6 +335,7 @@ WRAP(int, open64, const char *path, int flags, ...)
 	/* As on an rclone mount, a file cannot be read while it is being written. */
 	assert_true(creates || !strstr(path, ".tmp"));
 	watch.n_open++;
+	watch.is_stale[fd] = false;
 	watch.written[fd] = creates ? new_file() : NULL;
 	if (creates)
 		give_name(path, watch.written[fd]);
@@ -290,13 +347,13 @@ WRAP(int, close, int fd)
 	const int r = __real_close(fd);
 
 	watch.n_open -= watch.is_on;
-	return watch.is_on && watch.written[fd] && fails(CALL_READS) ? -1 : r;
+	return watch.is_on && watch.written[fd] && fails_on(fd, CALL_READS) ? -1 : r;
 }
 
 WRAP(ssize_t, write, int fd, const void *data, size_t n)
 {
 	const bool had_hit = watch.has_hit;
-	int error = fails(CALL_WRITES) ? errno : 0;
+	int error = fails_on(fd, CALL_WRITES) ? errno : 0;
 
 	if (!watch.is_on)
 		return __real_write(fd, data, n);
@@ -316,7 +373,7 @@ WRAP(ssize_t, write, int fd, const void *data, size_t n)
 WRAP(int, fsync, int fd)
 {
 	assert_true(watch.is_on);
-	if (fails(CALL_WRITES))
+	if (fails_on(fd, CALL_WRITES))
 		return -1;
 	if (watch.written[fd])
 		watch.written[fd]->synced = watch.written[fd]->bytes.len;
@@ -327,21 +384,24 @@ WRAP(int, fsync, int fd)
 
 WRAP(int, rename, const char *from, const char *to)
 {
+	const bool is_lost = loses_answer();
+
 	assert_true(watch.is_on);
-	if (fails(CALL_WRITES) || __real_rename(from, to) < 0)
+	if ((!is_lost && fails(CALL_WRITES)) || __real_rename(from, to) < 0)
 		return -1;
 	give_name(to, present(find_name(from)));
 	give_name(from, NULL);
-	return 0;
+	return is_lost && fails(CALL_WRITES) ? -1 : 0;
 }
 
 WRAP(int, unlink, const char *path)
 {
-	const int r = fails(CALL_DELETES) ? -1 : __real_unlink(path);
+	const bool is_lost = loses_answer();
+	const int r = !is_lost && fails(CALL_DELETES) ? -1 : __real_unlink(path);
 
 	if (r == 0 && watch.is_on)
 		give_name(path, NULL);
-	return r;
+	return is_lost && fails(CALL_DELETES) ? -1 : r;
 }
 
 WRAP(int, mkdir, const char *path, mode_t mode)
@@ -363,7 +423,23 @@ WRAP(int, statvfs64, const char *path, struct statvfs *ret)
 
 WRAP(ssize_t, pread64, int fd, void *data, size_t n, off_t offset)
 {
-	return fails(CALL_READS) ? -1 : __real_pread64(fd, data, n, offset);
+	struct stat st;
+	ssize_t got;
+
+	if (fails_on(fd, CALL_READS))
+		return -1;
+	if (bad_sector.inode != 0 && fstat(fd, &st) == 0 && st.st_ino == bad_sector.inode &&
+	    bad_sector.offset - (uint64_t)offset < n) {
+		errno = EIO;
+		return -1;
+	}
+	got = __real_pread64(fd, data, n, offset);
+	if (got > 0 && watch.is_on && watch.fault == ASIM_OUTAGE && outage.error == 0 &&
+	    !watch.has_hit && watch.calls_left-- == 0) {
+		((uint8_t *)data)[got - 1] ^= 1;
+		watch.has_hit = true;
+	}
+	return got;
 }
 
 WRAP(int, stat64, const char *path, struct stat *ret)

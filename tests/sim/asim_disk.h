@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,7 +20,18 @@ enum asim_fault {
 	ASIM_KILL,   /* A write is carried out by half, and no later call has an effect. */
 	ASIM_ENOSPC, /* From this change on, only deleting works. */
 	ASIM_EIO,    /* One call fails, which can also be a read. */
+	ASIM_OUTAGE, /* The connection to the disk drops, as asim_disk_plan_outage has said. */
 	ASIM_FAULT_NR
+};
+
+#define ASIM_FOREVER UINT_MAX
+
+/* As on sshfs, the files that were open before an outage stay unusable after it. */
+struct asim_outage {
+	int error;           /* With 0, nothing fails, but one read gives wrong bytes. */
+	unsigned n_failing;  /* the number of calls that fail, or ASIM_FOREVER */
+	unsigned n_working;  /* the calls until the next outage, or ASIM_FOREVER */
+	bool is_carried_out; /* A rename or deletion at its start fails, but has its effect. */
 };
 
 /* Which of the unsynced names exist after a power failure. */
@@ -59,6 +71,13 @@ void asim_disk_leave_free(uint64_t n);
 
 /* Begins to record calls. @fault hits the call @index of those that it can hit. */
 void asim_disk_watch(enum asim_fault fault, unsigned index);
+
+/* Sets what ASIM_OUTAGE does. */
+void asim_disk_plan_outage(struct asim_outage plan);
+
+/* Makes each read of the byte @offset of the file @path fail with EIO, until the next call. With
+ * NULL, all bytes are readable. */
+void asim_disk_spoil_sector(const char *path, uint64_t offset);
 
 /* Stops recording, and requires that all files are closed. Returns whether the fault has hit. */
 bool asim_disk_unwatch(void);

@@ -1,15 +1,17 @@
 /*
  * A kill, a power failure or a full disk at any write of a save or a prune leaves every snapshot
- * whole. The real commands run on asim_disk.h. The judge runs the real check, and also searches the
- * packs for the bytes of each block that a snapshot must have. PINFS_SIM_TRACE=1 prints each step.
+ * whole, and no passing failure is taken for damage. The real commands run on asim_disk.h. The
+ * judge runs the real check, and also searches the packs for the bytes of each block that a
+ * snapshot must have. PINFS_SIM_TRACE=1 prints each step.
  */
 #include "tests/lib/unit.h"
 
-#include "archive/disk/folder.h"
+#include "archive/disk/snapshot.h"
 #include "tests/lib/folder.h"
 #include "tests/sim/asim_disk.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/unit/archive/archive_fixture.h"
+#include "util/container.h"
 
 #define SEEDS 30
 #define STEPS 30
@@ -35,6 +37,24 @@ static struct model_block *blocks[BLOCKS];
 static uint32_t children[BLOCKS], pinned, lost;
 static struct record records[SAVES_MAX];
 static unsigned n_faults, n_power_failures;
+static bool has_damage; /* The test has damaged the archive. */
+
+static const struct asim_outage outages[] = {
+	/* After the first three, the disk is back at once. */
+	{ 0 },
+	{ EIO, 1, ASIM_FOREVER },
+	{ ESTALE, 1, ASIM_FOREVER },
+	{ EIO, 3, ASIM_FOREVER, true },
+	{ EIO, 12, ASIM_FOREVER },
+	{ EIO, 1, 2 },
+	{ EIO, 1, 7, true },
+	{ EIO, 2, 13 },
+	{ EIO, ASIM_FOREVER, 0, true },
+	{ ENOTCONN, ASIM_FOREVER },
+	{ ETIMEDOUT, 5, ASIM_FOREVER, true },
+	{ ENOENT, ASIM_FOREVER },
+};
+#define BRIEF_OUTAGES 3
 
 /* ---- the content ---- */
 
@@ -50,6 +70,7 @@ static void begin(unsigned seed)
 	asim_disk_start(f->root.s, f->folder.s);
 	memset(records, 0, sizeof(records));
 	pinned = lost = 0;
+	has_damage = false;
 	for (unsigned i = 0; i < BLOCKS; i++) {
 		const unsigned first = sim_roll(i > 0 ? i : 1), second = sim_roll(LEAVES);
 
@@ -180,7 +201,7 @@ static void judge(void)
 /* Returns whether the fault has hit. */
 static bool attempt(enum archive_command command, enum asim_fault fault, unsigned index)
 {
-	static const char *const faults[] = { "no fault", "a kill", "ENOSPC", "EIO" };
+	static const char *const faults[] = { "no fault", "a kill", "ENOSPC", "EIO", "an outage" };
 	struct record *record = record_at(f->time);
 	bool has_hit;
 
@@ -194,6 +215,10 @@ static bool attempt(enum archive_command command, enum asim_fault fault, unsigne
 	n_faults += has_hit;
 	sim_say("# %s of %06x with %s at %u: %s\n", archive_command_name(command), pinned,
 		faults[has_hit ? fault : ASIM_NO_FAULT], index, f->error.msg);
+	if (!has_damage) {
+		assert_counter(f, ARCHIVE_PACKS_DAMAGED, 0);
+		assert_int_equal(0, archive_job_broken(f->job));
+	}
 	if (command == ARCHIVE_SAVE)
 		*record = (struct record){ pinned, reach(pinned, lost),
 					   !(has_hit && fault == ASIM_KILL) &&
@@ -288,7 +313,7 @@ static void try_each_call(enum archive_command command)
 	struct state start;
 
 	remember(&start);
-	for (unsigned fault = ASIM_KILL; fault < ASIM_FAULT_NR; fault++) {
+	for (unsigned fault = ASIM_KILL; fault <= ASIM_EIO; fault++) {
 		unsigned index = 0;
 
 		for (bool has_hit = true; has_hit; index++) {
@@ -367,6 +392,7 @@ SCENARIO(a_prune_of_a_damaged_pack_survives_each_fault_at_each_call)
 	struct path pack;
 
 	save(0x004003);
+	has_damage = true;
 	pack = fixture_pack_of(f, &blocks[0]->data, NULL);
 	fixture_flip(pack.s, -10);
 	asim_disk_adopt(pack.s);
@@ -381,6 +407,120 @@ SCENARIO(a_power_failure_does_no_harm_after_an_earlier_run_was_killed)
 	try_each_pair_of_calls(ARCHIVE_SAVE, ARCHIVE_SAVE);
 	prepare_prune();
 	try_each_pair_of_calls(ARCHIVE_PRUNE, ARCHIVE_PRUNE);
+}
+
+/* ---- network disks ---- */
+
+/* attempt() requires that the command finds no damage. */
+static void try_each_outage(enum archive_command command)
+{
+	struct state start;
+
+	remember(&start);
+	for (size_t i = 0; i < ARRAY_LEN(outages); i++) {
+		unsigned index = 0;
+
+		asim_disk_plan_outage(outages[i]);
+		for (; attempt(command, ASIM_OUTAGE, index); index++) {
+			assert_counter(f, ARCHIVE_PINS_MISSING, 0);
+			if (command == ARCHIVE_CHECK && i < BRIEF_OUTAGES && f->error.code < 0)
+				fail_msg("outage %zu at %u: %s", i, index, f->error.msg);
+			if (command == ARCHIVE_CHECK)
+				continue;
+			cut_power(ASIM_SNAPSHOT_NAMES);
+			judge();
+			go_back(&start);
+		}
+		assert_true(index > 8);
+		go_back(&start);
+	}
+}
+
+SCENARIO(a_check_outlasts_a_reconnect_and_takes_no_outage_for_damage)
+{
+	save(0x003fff);
+	save(0x81c0fe);
+	try_each_outage(ARCHIVE_CHECK);
+}
+
+SCENARIO(a_save_succeeds_or_fails_without_damage_after_an_outage_at_each_call)
+{
+	save(0x004003);
+	pinned = 0x01c00e;
+	try_each_outage(ARCHIVE_SAVE);
+}
+
+SCENARIO(a_prune_succeeds_or_fails_without_damage_after_an_outage_at_each_call)
+{
+	save(0x0000fe);
+	save(0x004002);
+	keep_newest(1);
+	try_each_outage(ARCHIVE_PRUNE);
+}
+
+/* Reads as a restore and a heal do. Returns 0 or -errno. */
+static int read_all_blocks(uint32_t set)
+{
+	struct packed_block block = { .data = BUF_INIT(0) };
+	struct archive_snapshot snapshot;
+	struct archive_folder folder;
+	int r;
+
+	assert_int_equal(0, fixture_begin(f, ARCHIVE_RESTORE, NULL));
+	r = archive_folder_open(&folder, f->job, NULL);
+	if (r == 0) {
+		r = archive_snapshot_open_chosen(&snapshot, &folder, NULL);
+		assert_true(r != -EIO && (r < 0 || !(snapshot.is_damaged || snapshot.lacks_pins)));
+		archive_snapshot_close(&snapshot);
+	}
+	for (unsigned i = 0; r >= 0 && i < BLOCKS; i++) {
+		r = set >> i & 1 ? packs_read(folder.packs, &blocks[i]->cid, &block, NULL) : 1;
+		assert_int_not_equal(0, r);
+	}
+	packed_block_deinit(&block);
+	archive_folder_close(&folder);
+	assert_counter(f, ARCHIVE_PACKS_DAMAGED, 0);
+	return r < 0 ? r : 0;
+}
+
+SCENARIO(a_restore_outlasts_a_reconnect_and_takes_no_outage_for_a_missing_block)
+{
+	save(0x81ffff);
+	for (size_t i = 0; i < ARRAY_LEN(outages); i++) {
+		bool has_hit = true;
+
+		asim_disk_plan_outage(outages[i]);
+		for (unsigned index = 0; has_hit; index++) {
+			int r;
+
+			asim_disk_watch(ASIM_OUTAGE, index);
+			r = read_all_blocks(reach(pinned, 0));
+			has_hit = asim_disk_unwatch();
+			assert_true(r == 0 || (has_hit && i >= BRIEF_OUTAGES));
+		}
+	}
+}
+
+SCENARIO(a_bad_sector_is_damage_in_a_pack_and_in_a_snapshot)
+{
+	struct path pack, snapshot;
+	off_t offset;
+
+	save(0x003fff);
+	snapshot = f->job->snapshot;
+	has_damage = true;
+	asim_disk_spoil_sector(snapshot.s, 0);
+	attempt(ARCHIVE_PRUNE, ASIM_NO_FAULT, 0);
+	assert_int_equal(1, archive_job_broken(f->job));
+	pack = fixture_pack_of(f, &blocks[5]->data, &offset);
+	asim_disk_spoil_sector(pack.s, (uint64_t)offset);
+	for (unsigned i = 0; i < 2; i++) {
+		attempt(ARCHIVE_CHECK, ASIM_NO_FAULT, 0);
+		assert_int_equal(-EIO, f->error.code);
+		assert_counter(f, ARCHIVE_PACKS_DAMAGED, 1);
+		assert_counter(f, ARCHIVE_PINS_MISSING, 1);
+		assert_int_equal(1, fixture_list(f->packs.s, ".damaged").n);
+	}
 }
 
 /* ---- little space ---- */
@@ -426,7 +566,8 @@ static void run_with_random_fault(enum archive_command command)
 {
 	const enum asim_fault fault = sim_roll(ASIM_FAULT_NR);
 
-	attempt(command, fault, sim_roll(fault == ASIM_EIO ? 120 : 20));
+	asim_disk_plan_outage(outages[sim_roll(ARRAY_LEN(outages))]);
+	attempt(command, fault, sim_roll(fault >= ASIM_EIO ? 120 : 20));
 }
 
 /* Returns whether the pack still exists. */
@@ -460,6 +601,7 @@ static void damage_and_repair(void)
 	lose(0);
 	save(pinned);
 	files = fixture_list(f->packs.s, ".car");
+	has_damage = true;
 	if (damage(path_in(f->packs.s, files.names[sim_roll(files.n)]).s) && sim_chance(50)) {
 		attempt(ARCHIVE_CHECK, ASIM_NO_FAULT, 0);
 		assert_int_equal(-EIO, f->error.code);
@@ -478,6 +620,17 @@ static void damage_and_repair(void)
 			remove_snapshot(files.names[i]);
 	succeed(ARCHIVE_PRUNE);
 	assert_int_equal(0, fixture_list(f->packs.s, ".damaged").n);
+	has_damage = false;
+}
+
+/* A check of an intact archive changes nothing. */
+static void check_with_outage(void)
+{
+	const struct file_list packs = fixture_list(f->packs.s, "");
+
+	asim_disk_plan_outage(outages[sim_roll(ARRAY_LEN(outages))]);
+	attempt(ARCHIVE_CHECK, ASIM_OUTAGE, sim_roll(300));
+	assert_true(fixture_packs_are(f, &packs));
 }
 
 static void take_step(void)
@@ -501,6 +654,8 @@ static void take_step(void)
 		run_with_random_fault(command);
 	if (sim_chance(30))
 		cut_power(sim_roll(ASIM_SURVIVORS_NR));
+	if (sim_chance(30))
+		check_with_outage();
 	judge();
 }
 
