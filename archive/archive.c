@@ -55,6 +55,7 @@ struct archive {
 	pthread_mutex_t lock;         /* guards the following fields */
 	struct archive_latest latest; /* It does not change while there is a worker. */
 	struct archive_saves saves;
+	struct problems restore_report; /* what the last restore has not brought back */
 };
 
 /* Returns the facts about the saves if the latest job, a save, has this outcome. */
@@ -143,6 +144,9 @@ static void announce(struct archive *archive, enum archive_state verdict, const 
 		archive->saves = saves;
 		pthread_mutex_unlock(&archive->lock);
 	}
+	pthread_mutex_lock(&archive->lock);
+	archive_job_take_report(archive->peer.job, &archive->restore_report);
+	pthread_mutex_unlock(&archive->lock);
 	archive->current = NULL;
 	if (rq)
 		answer(rq, e);
@@ -189,6 +193,7 @@ static void start_job(struct archive *archive, struct archive_request *rq)
 		answer(rq, &e);
 		return;
 	}
+	archive_job_follow(job, before);
 	pthread_mutex_lock(&archive->lock);
 	archive->latest =
 	    (struct archive_latest){ job, archive->latest.number + 1, clock_now_ns() };
@@ -369,6 +374,7 @@ void archive_free(struct archive *archive)
 		return;
 	assert(!archive->has_worker && !archive->current && !archive->next);
 	archive_job_unref(archive->latest.job);
+	problems_deinit(&archive->restore_report);
 	pthread_mutex_destroy(&archive->lock);
 	free(archive);
 }
@@ -401,6 +407,9 @@ void archive_problems(struct archive *archive, struct problems *problems)
 {
 	const struct archive_saves saves = archive_saves(archive);
 
+	pthread_mutex_lock(&archive->lock);
+	problems_append(problems, &archive->restore_report);
+	pthread_mutex_unlock(&archive->lock);
 	if (saves.status == 0)
 		return;
 	problems_add(problems, PROBLEM_SAVE_FAILED, fact_time("time", saves.attempt_ms * 1000000));

@@ -83,6 +83,15 @@ int archive_job_new(const struct archive_job_options *opt, struct archive_job **
 	return 0;
 }
 
+void archive_job_follow(struct archive_job *job, struct archive_job *before)
+{
+	if (!before || before->command != ARCHIVE_RESTORE)
+		return;
+	pthread_mutex_lock(&before->lock);
+	job->restored_before = before->snapshot;
+	pthread_mutex_unlock(&before->lock);
+}
+
 struct archive_job *archive_job_ref(struct archive_job *job)
 {
 	atomic_fetch_add(&job->refs, 1);
@@ -96,6 +105,8 @@ void archive_job_unref(struct archive_job *job)
 	buf_deinit(&job->missing);
 	buf_deinit(&job->earlier);
 	buf_deinit(&job->broken);
+	buf_deinit(&job->warning);
+	problems_deinit(&job->report);
 	spool_deinit(&job->dump);
 	pthread_mutex_destroy(&job->lock);
 	free(job);
@@ -292,6 +303,30 @@ void archive_job_add_earlier(struct archive_job *job, const struct cid *cid,
 	pthread_mutex_unlock(&job->lock);
 }
 
+void archive_job_set_report(struct archive_job *job, struct buf *warning, struct problems *problems)
+{
+	pthread_mutex_lock(&job->lock);
+	assert(!job->warning.data && problems->status == 0);
+	job->warning = *warning;
+	job->report = *problems;
+	job->has_report = true;
+	pthread_mutex_unlock(&job->lock);
+	buf_init(warning, 0);
+	*problems = (struct problems){ .n = 0 };
+}
+
+void archive_job_take_report(struct archive_job *job, struct problems *kept)
+{
+	pthread_mutex_lock(&job->lock);
+	if (job->has_report) {
+		problems_deinit(kept);
+		*kept = job->report;
+		job->report = (struct problems){ .n = 0 };
+		job->has_report = false;
+	}
+	pthread_mutex_unlock(&job->lock);
+}
+
 void archive_job_add_broken(struct archive_job *job, const char *path)
 {
 	size_t before;
@@ -366,6 +401,7 @@ static int put_result(const struct archive_job *job, struct buf *out)
 	    put_text(out, "command",
 		     job->state == ARCHIVE_NONE ? NULL : archive_command_name(job->command)) < 0 ||
 	    put_text(out, "step", job->step) < 0 || put_text(out, "error", job->error.msg) < 0 ||
+	    put_text(out, "warning", (const char *)job->warning.data) < 0 ||
 	    put_text(out, "path", job->line.s) < 0 ||
 	    put_text(out, "snapshot", job->snapshot.s) < 0 ||
 	    put_time(out, "started", job->started_ns) < 0 ||

@@ -16,6 +16,7 @@
 #include <stdatomic.h>
 
 #include "types/pin.h"
+#include "types/problem.h"
 #include "util/path.h"
 #include "util/spool.h"
 
@@ -65,6 +66,8 @@ struct archive_job {
 	/* These do not change. @mount_point is empty without a mount. */
 	enum archive_command command;
 	struct path line, mount_point, spool_folder;
+	/* The snapshot of the command before this one, if that was a restore, or "". */
+	struct path restored_before;
 	/* It is set when the job is cancelled, and suits blocking_kubo_init. */
 	atomic_bool is_cancelled;
 
@@ -84,6 +87,9 @@ struct archive_job {
 	uint64_t n_earlier, n_broken;
 	char first_missing[128];
 	struct spool dump;
+	struct buf warning;     /* zero-terminated, unless its data is NULL */
+	struct problems report; /* It is valid with @has_report. */
+	bool has_report;
 };
 
 /* Returns the name of the file that starts @command, such as "save". */
@@ -96,6 +102,9 @@ const char *archive_state_name(enum archive_state state);
 
 /* Creates a running job with one reference. Returns 0, -ENAMETOOLONG or -ENOMEM. */
 int archive_job_new(const struct archive_job_options *opt, struct archive_job **ret, struct err *e);
+
+/* Tells @job, before its worker starts, which job has ended before it. @before may be NULL. */
+void archive_job_follow(struct archive_job *job, struct archive_job *before);
 
 /* Adds a reference, and returns @job. */
 struct archive_job *archive_job_ref(struct archive_job *job);
@@ -129,6 +138,10 @@ int archive_job_render(struct archive_job *job, struct buf *out);
  * NULL while the job runs, and if it has not had the whole dump. */
 const struct spool *archive_job_dump(struct archive_job *job);
 
+/* If the job is a restore that has got as far as its report, moves the problems of that to @kept,
+ * in place of its present ones. Otherwise, and in a second call, it leaves @kept unchanged. */
+void archive_job_take_report(struct archive_job *job, struct problems *kept);
+
 /* ---- the worker ---- */
 
 /* Returns 0, or the reason of archive_job_cancel. Each long loop calls it. */
@@ -161,6 +174,12 @@ void archive_job_add_missing(struct archive_job *job, const struct cid *cid,
  * line of shell that makes that version the present one. */
 void archive_job_add_earlier(struct archive_job *job, const struct cid *cid,
 			     const struct pin_text *name, const char *command);
+
+/* Moves the report of a restore into the job: the zero-terminated @warning of the result, and the
+ * @problems, which must not contain the path of the archive. Both can be empty, and are so
+ * afterwards. */
+void archive_job_set_report(struct archive_job *job, struct buf *warning,
+			    struct problems *problems);
 
 /* Lists a snapshot that is unreadable, or lacks more than it admits. */
 void archive_job_add_broken(struct archive_job *job, const char *path);

@@ -4,7 +4,7 @@ archive_disk_lib = static_library('archive_disk',
   'job.c',
   # The files of an archive
   'disk/io.c', 'disk/pack_format.c', 'disk/block_table.c', 'disk/pack_window.c', 'disk/packs.c', 'disk/pack_writer.c', 'disk/proof.c',
-  'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c',
+  'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c', 'disk/older_pins.c',
   # The commands that need only those
   'disk/survey.c', 'disk/check.c', 'disk/prune.c', 'disk/save.c',
   dependencies: [types_dep, jansson, threads], include_directories: root_inc)
@@ -17,7 +17,7 @@ archive_lib = static_library('archive',
   'peer/fetch.c', 'peer/source.c',
   # Restoring and healing
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
-  'peer/refill.c', 'peer/delivery.c', 'peer/restore.c',
+  'peer/refill.c', 'peer/delivery.c', 'peer/restore_report.c', 'peer/restore.c',
   # The thread, and the record of the last save
   'last_save.c', 'archive.c',
   dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)

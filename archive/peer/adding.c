@@ -323,27 +323,3 @@ int adding_commit(const struct adding *adding, struct adding_pin *pins, size_t n
 	cluster_request_free(rq);
 	return 0;
 }
-
-/* ---- the result ---- */
-
-int adding_report(const struct adding *adding, const struct pin *saved, struct err *e)
-{
-	struct archive_job *job = adding->peer->job;
-	struct buf command = BUF_INIT(0);
-	struct store_txn *txn;
-	struct pin stored;
-	int r = store_read(cluster_store(adding->peer->cluster), &txn);
-
-	if (r < 0)
-		return err_sys(e, r, "cannot read the pinset");
-	pin_init(&stored);
-	r = pinset_read(txn, &saved->cid, &stored, NULL);
-	if (r == 0)
-		r = restore_command(&stored, &saved->name, job->mount_point.s, &command);
-	if (r == 1)
-		archive_job_add_earlier(job, &saved->cid, &saved->name, (const char *)command.data);
-	pin_deinit(&stored);
-	store_read_end(txn);
-	buf_deinit(&command);
-	return r < 0 && r != -ENOENT ? err_sys(e, r, "cannot read the pinset") : 0;
-}

@@ -38,7 +38,3 @@ int adding_renew(const struct adding *adding, struct pin *pin);
 /* Adds those of the @n @pins that the pinset lacks, in one change. Returns
  * 0 or -errno. */
 int adding_commit(const struct adding *adding, struct adding_pin *pins, size_t n, struct err *e);
-
-/* Lists @saved in the result if the pinset has it only as an earlier version, or with a suffix.
- * Returns 0 or -errno. */
-int adding_report(const struct adding *adding, const struct pin *saved, struct err *e);

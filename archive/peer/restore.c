@@ -6,6 +6,7 @@
 #include "archive/peer/ask.h"
 #include "archive/peer/delivery.h"
 #include "archive/peer/refill.h"
+#include "archive/peer/restore_report.h"
 #include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
@@ -249,7 +250,7 @@ static int report_folder(void *arg, struct pin *pin, const char *line, size_t n,
 	struct version_info info;
 
 	version_info_read(pin, &info);
-	return pin->name.n == 0 || info.suffixed ? 0 : adding_report(arg, pin, e);
+	return pin->name.n == 0 || info.suffixed ? 0 : restore_report_folder(arg, pin, e);
 }
 
 /* Writes what to do about content that the archive lacks. */
@@ -276,10 +277,11 @@ static int restore_snapshot(const struct archive_peer *peer, struct archive_snap
 				 .packs = folder->packs,
 				 .saved = snapshot->time,
 				 .is_chosen = folder->selection.s[0] != '\0' };
+	struct restore_report report = { .peer = peer };
 	struct buf unstored = BUF_INIT(0);
 	struct selection selection;
 	char advice[ADVICE_MAX];
-	int r;
+	int gaps, r;
 
 	advise_snapshot(snapshot, advice);
 	selection_init(&selection, folder, &adding);
@@ -298,12 +300,19 @@ static int restore_snapshot(const struct archive_peer *peer, struct archive_snap
 	if (r < 0)
 		goto out;
 	if (adding.offered)
-		r = adding_report(&adding, &selection.latest, e);
+		r = restore_report_folder(&report, &selection.latest, e);
 	else
-		r = archive_dump_each(peer->job, &selection.present, report_folder, &adding, e);
+		r = archive_dump_each(peer->job, &selection.present, report_folder, &report, e);
+	if (r < 0)
+		goto out;
+	/* The report also helps with a damaged snapshot, whose lost pins the older ones may have.
+	 */
+	gaps = archive_snapshot_report_gaps(snapshot, e);
+	r = restore_report_finish(&report, snapshot, e);
 	if (r == 0)
-		r = archive_snapshot_report_gaps(snapshot, e);
+		r = gaps;
 out:
+	restore_report_deinit(&report);
 	buf_deinit(&unstored);
 	selection_deinit(&selection);
 	return r < 0 ? r : archive_job_conclude(peer->job, LACKS, advice, e);

@@ -4,8 +4,6 @@
 #include <stdio.h>
 
 #include "content/names.h"
-#include "types/name.h"
-#include "types/time_name.h"
 #include "types/version_info.h"
 #include "types/version_vector.h"
 #include "util/quote.h"
@@ -122,40 +120,52 @@ int restore_reshape(struct pin *pin, enum restore_form form, int64_t rival_time,
 
 /* ---- the command ---- */
 
-/* Appends @before, and then the path of @name with @ending in files/ as one word. */
-static int put_path(struct buf *out, const char *before, const char *mount_point,
-		    const struct pin_text *name, const char *ending)
+static void show_name(const struct pin_text *name, char ret[NAME_FOLDER_MAX + 1])
 {
-	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
-	char path[PATH_MAX + 2 * NAME_MAX], word[4 * sizeof(path)];
+	char folder[NAME_FOLDER_MAX + 1];
 
-	name_shown(folder, name_folder(name->p, name->n, folder), shown);
-	snprintf(path, sizeof(path), "%s/files/%s%s", mount_point[0] ? mount_point : ".", shown,
-		 ending);
+	name_shown(folder, name_folder(name->p, name->n, folder), ret);
+}
+
+bool restore_place(const struct pin *stored, char ret[RESTORE_PLACE_MAX])
+{
+	char shown[NAME_FOLDER_MAX + 1], time[TIME_NAME_MAX] = "";
+	struct version_info info;
+
+	version_info_read(stored, &info);
+	if (stored->name.n == 0 || (info.replaced == 0 && !info.suffixed))
+		return false;
+	if (info.replaced != 0 && (info.stored < 0 || info.stored > RFC3339_MAX ||
+				   time_name_format(info.stored * 1000, time) < 0))
+		return false;
+	show_name(&stored->name, shown);
+	snprintf(ret, RESTORE_PLACE_MAX, "%s%s%s", shown, time[0] ? NAME_VERSIONS "/" : "", time);
+	/* With its suffix, the path stays right if another version has the same time. */
+	name_add_suffix(ret, &stored->cid);
+	return true;
+}
+
+/* Appends @before, and then the path of @place in files/ as one word. */
+static int put_path(struct buf *out, const char *before, const char *mount_point, const char *place)
+{
+	char path[PATH_MAX + 2 * RESTORE_PLACE_MAX], word[4 * sizeof(path)];
+
+	snprintf(path, sizeof(path), "%s/files/%s", mount_point[0] ? mount_point : ".", place);
 	return buf_printf(out, "%s%s", before, quote_shell(path, word, sizeof(word)));
 }
 
 int restore_command(const struct pin *stored, const struct pin_text *name, const char *mount_point,
 		    struct buf *out)
 {
-	char ending[2 * TIME_NAME_MAX + sizeof(NAME_VERSIONS)] = "", time[TIME_NAME_MAX];
-	struct version_info info;
+	char place[RESTORE_PLACE_MAX], shown[NAME_FOLDER_MAX + 1];
 
-	version_info_read(stored, &info);
-	if (name->n == 0 || stored->name.n == 0 || (info.replaced == 0 && !info.suffixed))
+	if (name->n == 0 || !restore_place(stored, place))
 		return 0;
-	if (info.replaced != 0) {
-		if (info.stored < 0 || info.stored > RFC3339_MAX ||
-		    time_name_format(info.stored * 1000, time) < 0)
-			return 0;
-		snprintf(ending, sizeof(ending), NAME_VERSIONS "/%s", time);
-	}
-	/* With its suffix, the path stays right if another version has the same time. */
-	name_add_suffix(ending, &stored->cid);
-	if (put_path(out, "test -e ", mount_point, &stored->name, ending) < 0 ||
-	    put_path(out, " && rm -rf ", mount_point, name, "") < 0 ||
-	    put_path(out, " && mv -T ", mount_point, &stored->name, ending) < 0 ||
-	    put_path(out, " ", mount_point, name, "") < 0 || buf_terminate(out) < 0)
+	show_name(name, shown);
+	if (put_path(out, "test -e ", mount_point, place) < 0 ||
+	    put_path(out, " && rm -rf ", mount_point, shown) < 0 ||
+	    put_path(out, " && mv -T ", mount_point, place) < 0 ||
+	    put_path(out, " ", mount_point, shown) < 0 || buf_terminate(out) < 0)
 		return -ENOMEM;
 	return 1;
 }

@@ -7,7 +7,9 @@
  */
 #pragma once
 
+#include "types/name.h"
 #include "types/pin.h"
+#include "types/time_name.h"
 
 /* An earlier version stays for at least this long, so that its holders can get it. */
 #define RESTORE_VERSION_MIN_S 600
@@ -45,6 +47,13 @@ int restore_compare(const struct pin *saved, const struct pin *rival, const stru
  * -ENOMEM. */
 int restore_reshape(struct pin *pin, enum restore_form form, int64_t rival_time,
 		    const struct restore_times *times);
+
+/* The size of NAME~versions/TIME~SUFFIX. */
+#define RESTORE_PLACE_MAX (NAME_FOLDER_MAX + TIME_NAME_MAX + 32)
+
+/* Writes the path of the version @stored within files/. Returns false if it is neither an earlier
+ * version nor a suffixed one. */
+bool restore_place(const struct pin *stored, char ret[RESTORE_PLACE_MAX]);
 
 /* Appends the zero-terminated line of shell that gives the version @stored the plain @name in the
  * mount at @mount_point. Returns 1, 0 if @stored is neither an earlier version nor a suffixed one,

@@ -259,6 +259,40 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 			    "created Kubo's repository, first heal the damaged pins",
 		    .when = "other_cause", COLLECTS } },
 	},
+	[PROBLEM_RESTORE_PARTIAL] = {
+		"restore_partial", SEVERITY_WARNING,
+		"the restore at {time} has not brought everything back{if older}; only older "
+		"snapshots have these folders or pins: {older}{end}{if more_older} and "
+		"{more_older} more{end}{if earlier}; these folders have returned only as earlier "
+		"versions, or under another name: {earlier}{end}{if more_earlier} and "
+		"{more_earlier} more{end}",
+		{ { ". ",
+		    "To bring back {older}, set ARCHIVE to the folder of the archive, and run "
+		    "`{command}`",
+		    .command = "for p in {selections}; do echo \"$ARCHIVE/$p\" > archive/restore; done",
+		    .when = "older" },
+		  { ". ",
+		    "To bring back all that {snapshot} has, run `{command}`, and repeat the first "
+		    "restore to see what is still missing",
+		    .command = "echo \"$ARCHIVE\"/{snapshot:word} > archive/restore",
+		    .when = "more_older" },
+		  { ". ", "You can copy from the saved state of {folder}, which `{command}` lists",
+		    .command = "ls {path:word}", .when = "earlier" },
+		  { ". ",
+		    "To look into all snapshots, {unless older}set ARCHIVE to the folder of the "
+		    "archive, and {end}run `{command}`",
+		    .command = "mkdir -p ~/old && {@pinfs} -o archive=\"$ARCHIVE\" ~/old" },
+		  { ". ", "If you miss nothing, end this report with `{command}`",
+		    DISMISSES("restore_partial") },
+		  { ". ",
+		    "To set all of {folder} back, run `{command}`, which {harm}{if "
+		    "several_earlier}. Directly after a restore, which you can repeat, \"earlier\" "
+		    "in archive/result has such a command for each folder{end}",
+		    .command = "test -e {path:word} && rm -rf files/{folder:word} && mv -T {path:word} "
+			       "files/{folder:word}",
+		    .when = "earlier",
+		    DESTROYS("removes the present state of that folder") } },
+	},
 	[PROBLEM_SAVE_FAILED] = {
 		"save_failed", SEVERITY_WARNING,
 		"the save to an archive at {time} {if incomplete}lacks some content{end}{if "
