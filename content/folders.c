@@ -11,7 +11,6 @@
 #include "content/names.h"
 #include "content/past_tree.h"
 #include "content/task.h"
-#include "types/byte_map.h"
 #include "types/unixfs_names.h"
 
 /* The number of blocks of a sharded folder that one run of a task reads or requests. */
@@ -79,97 +78,6 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
 
 /* ---- listings ---- */
 
-/* Adds @link to the listing, and shortens its name if that is not valid on Linux. The caller has
- * removed the shard prefix from the name. */
-static int add_entry(struct folder_listing *listing, const struct unixfs_entry *link,
-		     int64_t pin_ns)
-{
-	struct listing_entry entry = { .cid_len = (uint16_t)link->cid_len,
-				       .size = link->size,
-				       .pin_ns = pin_ns };
-	char shown[UNIXFS_SHORT_MAX];
-
-	if (unixfs_name_fits(link->name, link->name_len)) {
-		entry.name_len = (uint16_t)link->name_len;
-		return listing_add(listing, &listing->entries, entry, link->cid, link->name);
-	}
-	entry.name_len = (uint16_t)unixfs_name_shorten(link->name, link->name_len, shown);
-	entry.is_shortened = listing->has_shortened = true;
-	return listing_add(listing, &listing->entries, entry, link->cid, shown);
-}
-
-/* Adds a child shard to listing->blocks, unless an earlier link has led to the same shard. */
-static int add_shard(struct folder_listing *listing, const struct unixfs_entry *link)
-{
-	struct cid cid;
-	int r;
-
-	if (cid_from_bytes(link->cid, link->cid_len, &cid, NULL) < 0)
-		return -EBADMSG;
-	r = cid_set_add(&listing->shards, &cid);
-	if (r != 0)
-		return r < 0 ? r : 0;
-	return listing_add(listing, &listing->blocks, (struct listing_entry){ .cid_len = cid.len },
-			   cid.bytes, "");
-}
-
-/* Adds the links of one folder block: child shards to listing->blocks, and all others to
- * listing->entries. */
-static int add_block(struct folder_listing *listing, struct unixfs *block, int64_t pin_ns)
-{
-	const unsigned prefix = unixfs_prefix_len(block);
-	struct unixfs_entry entry;
-	int r;
-
-	while ((r = unixfs_next(&block->entries, &entry)) == 1) {
-		if (entry.cid_len > CID_BYTES_MAX || entry.name_len < prefix)
-			return -EBADMSG;
-		if (unixfs_index_is_repeat(block, &entry))
-			continue;
-		entry.name += prefix;
-		entry.name_len -= prefix;
-		if (prefix && entry.name_len == 0)
-			r = add_shard(listing, &entry);
-		else
-			r = add_entry(listing, &entry, pin_ns);
-		if (r < 0)
-			return r;
-	}
-	return r;
-}
-
-/* Makes the shortened names unique. Each gets the first short form that no other entry has, as
- * unixfs_lookup expects. */
-static int separate_short_forms(struct content_task *task, struct folder_listing *listing)
-{
-	struct listing_entry *all = (struct listing_entry *)(void *)listing->entries.data,
-			     *end = all + listing_count(&listing->entries);
-	struct byte_map taken = { 0 };
-	int r = 0;
-
-	for (struct listing_entry *entry = all; r == 0 && entry < end; entry++)
-		if (!entry->is_shortened &&
-		    unixfs_name_looks_short(listing_name(listing, entry), entry->name_len))
-			r = byte_map_put(&taken, listing_name(listing, entry), entry->name_len,
-					 entry);
-	for (struct listing_entry *entry = all; r == 0 && entry < end; entry++) {
-		if (!entry->is_shortened)
-			continue;
-		while (r == 0 &&
-		       byte_map_get(&taken, listing_name(listing, entry), entry->name_len))
-			if (!unixfs_name_advance(listing_name(listing, entry), entry->name_len))
-				r = err_set(&task->error, -EIO,
-					    "cannot list the folder: other entries have all short "
-					    "forms of a name. Rename %.*s",
-					    (int)entry->name_len, listing_name(listing, entry));
-		if (r == 0)
-			r = byte_map_put(&taken, listing_name(listing, entry), entry->name_len,
-					 entry);
-	}
-	byte_map_deinit(&taken);
-	return r;
-}
-
 /* Adds the entries from the cached blocks of a stored folder, and requests the other blocks.
  * Returns 0 when the listing is complete, CONTENT_WAIT, or -errno. */
 static int load_content(struct content_task *task, struct folder_listing *listing,
@@ -209,7 +117,7 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 		 * slot. */
 		all[i] = all[listing->blocks_read++];
 		if (r == 0)
-			r = add_block(listing, &block, pin_ns);
+			r = listing_add_block(listing, &block, pin_ns);
 	}
 	if (r == -EFBIG)
 		err_set(&task->error, r, "the folder has more than %d entries",
@@ -220,7 +128,7 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 		return CONTENT_WAIT;
 	if (listing->blocks_read < listing_count(&listing->blocks))
 		return task_yield(task);
-	return listing->has_shortened ? separate_short_forms(task, listing) : 0;
+	return listing->has_shortened ? listing_separate_short_forms(listing, &task->error) : 0;
 }
 
 /* Adds a pin to the listing @arg. */
@@ -352,7 +260,7 @@ static int read_unshared(struct content_task *task, struct folder_listing *side,
 		    (next.size > 0 || block.type != UNIXFS_FOLDER))
 			r = -EBADMSG;
 		if (r == 0)
-			r = add_block(side, &block, 0);
+			r = listing_add_block(side, &block, 0);
 	}
 	if (r != 0)
 		return r == -EBADMSG ? explain_damage(task, &cid) : r;
@@ -370,9 +278,9 @@ int folder_list_unshared(struct content_task *task, struct folder_listing sides[
 
 	for (size_t k = 0; r == 0 && k < 2; k++)
 		if (sides[k].blocks.len == 0 && cid_defined(&folders[k]))
-			r = add_shard(&sides[k],
-				      &(struct unixfs_entry){ .cid = folders[k].bytes,
-							      .cid_len = folders[k].len });
+			r = listing_add_shard(&sides[k],
+					      &(struct unixfs_entry){ .cid = folders[k].bytes,
+								      .cid_len = folders[k].len });
 	for (size_t n = 0; r == 0 && n < BLOCKS_AT_ONCE; n++) {
 		const struct listing_entry *next[2] = { next_block(&sides[0]),
 							next_block(&sides[1]) };

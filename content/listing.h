@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "types/cid_set.h"
+#include "types/unixfs.h"
 #include "util/buf.h"
 
 /* A folder with more entries than this cannot be listed. */
@@ -56,6 +57,18 @@ int listing_add(struct folder_listing *listing, struct buf *to, struct listing_e
 
 /* Returns the name of @entry. It has entry->name_len bytes, and is not NUL-terminated. */
 char *listing_name(const struct folder_listing *listing, const struct listing_entry *entry);
+
+/* Adds the shard to which @link leads to listing->blocks, unless an earlier link has led to it.
+ * Returns 0, -EBADMSG, or an error of listing_add. */
+int listing_add_shard(struct folder_listing *listing, const struct unixfs_entry *link);
+
+/* Adds the links of one indexed folder block: child shards to listing->blocks, and all others to
+ * listing->entries. Returns 0, -EBADMSG, or an error of listing_add. */
+int listing_add_block(struct folder_listing *listing, struct unixfs *block, int64_t pin_ns);
+
+/* Makes the shortened names unique. Each gets the first short form that no other entry has, as
+ * unixfs_lookup expects. Returns 0, -ENOMEM, or -EIO if a name has no free form. */
+int listing_separate_short_forms(struct folder_listing *listing, struct err *e);
 
 /* Frees the buffers, and leaves an empty listing. */
 void listing_deinit(struct folder_listing *listing);

@@ -295,8 +295,8 @@ static int list_heads(const struct store_txn *txn, struct resolved *resolved,
 	return 0;
 }
 
-static int find_heads(const struct store_txn *txn, const char *folder,
-		      const struct history_viewer *viewer, struct resolved *resolved)
+static int find_heads(const struct store_txn *txn, const struct history_viewer *viewer,
+		      history_vector_fn read_vector, void *arg, struct resolved *resolved)
 {
 	const size_t n =
 	    resolved->n_present < HISTORY_COMPARED_MAX ? resolved->n_present : HISTORY_COMPARED_MAX;
@@ -309,8 +309,7 @@ static int find_heads(const struct store_txn *txn, const char *folder,
 	if (!vectors)
 		return -ENOMEM;
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = history_read_vector(txn, folder, &resolved->history, resolved->present[i],
-					&vectors[i]);
+		r = read_vector(arg, resolved->present[i], &vectors[i]);
 	if (r == 0)
 		r = list_heads(txn, resolved, vectors, n, viewer);
 	for (size_t i = 0; i < n; i++)
@@ -319,9 +318,43 @@ static int find_heads(const struct store_txn *txn, const char *folder,
 	return r;
 }
 
+/* Fills @resolved from its history. Only a viewer needs @txn. */
+static int decide(const struct store_txn *txn, const struct history_viewer *viewer,
+		  history_vector_fn read_vector, void *arg, struct resolved *resolved)
+{
+	int r = list_present(resolved);
+
+	if (r < 0)
+		return r;
+	r = find_heads(txn, viewer, read_vector, arg, resolved);
+	if (r == 0 && resolved->n_heads > 0 && !resolved->heads[0]->suffixed)
+		resolved->shown = resolved->heads[0];
+	return r;
+}
+
+int history_resolve_added(struct resolved *resolved, history_vector_fn read_vector, void *arg)
+{
+	return decide(NULL, NULL, read_vector, arg, resolved);
+}
+
+struct stored_history {
+	const struct store_txn *txn;
+	const char *folder;
+	const struct history *history;
+};
+
+static int read_stored_vector(void *arg, const struct history_entry *entry,
+			      struct version_vector *ret)
+{
+	const struct stored_history *stored = arg;
+
+	return history_read_vector(stored->txn, stored->folder, stored->history, entry, ret);
+}
+
 int history_resolve(const struct store_txn *txn, const char *folder,
 		    const struct history_viewer *viewer, struct resolved *ret)
 {
+	struct stored_history stored = { txn, folder, &ret->history };
 	int r;
 
 	resolved_deinit(ret);
@@ -332,14 +365,9 @@ int history_resolve(const struct store_txn *txn, const char *folder,
 	if (r < 0 && !viewer)
 		goto fail;
 	ret->lacks_last_versions = r < 0;
-	r = list_present(ret);
+	r = decide(txn, viewer, read_stored_vector, &stored, ret);
 	if (r < 0)
 		goto fail;
-	r = find_heads(txn, folder, viewer, ret);
-	if (r < 0)
-		goto fail;
-	if (ret->n_heads > 0 && !ret->heads[0]->suffixed)
-		ret->shown = ret->heads[0];
 	return 0;
 fail:
 	resolved_deinit(ret);

@@ -188,5 +188,15 @@ int history_resolve(const struct store_txn *txn, const char *folder,
 int history_resolve_name(const struct store_txn *txn, const char *name, size_t n,
 			 const struct history_viewer *viewer, struct resolved *ret);
 
+/* Reads the version vector of @entry into the empty @ret, which stays empty if the version has
+ * none. Returns 0 or -errno. */
+typedef int (*history_vector_fn)(void *arg, const struct history_entry *entry,
+				 struct version_vector *ret);
+
+/* Decides like history_resolve without a viewer, for pins that are not in a store. The caller has
+ * added them to the history of the otherwise empty @resolved. Returns 0, -ENOMEM, or an error of
+ * @read_vector. */
+int history_resolve_added(struct resolved *resolved, history_vector_fn read_vector, void *arg);
+
 /* Frees the contents of @resolved, and leaves an empty result. */
 void resolved_deinit(struct resolved *resolved);
