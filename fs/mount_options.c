@@ -7,37 +7,10 @@
 
 #include "cluster/safety/rights.h"
 #include "fs/internal.h"
+#include "fs/session.h"
 #include "util/utf8.h"
 
-#define LOG_AREA "fs"
-#include "util/log.h"
-
 #define SOURCE_MAX 200 /* bytes of the peer's name shown in the mount table */
-
-/* The last error message of libfuse, to explain rejected options before any thread exists. */
-static char last_error[512];
-
-/* libfuse writes some lines in several pieces, of which only the last has a newline. */
-__attribute__((format(printf, 2, 0))) static void log_libfuse(enum fuse_log_level level,
-							      const char *fmt, va_list ap)
-{
-	static _Thread_local char line[512];
-	static _Thread_local size_t len;
-
-	vsnprintf(line + len, sizeof(line) - len, fmt, ap);
-	len = strlen(line);
-	if (len > 0 && line[len - 1] != '\n' && len + 1 < sizeof(line))
-		return;
-	if (len > 0 && line[len - 1] == '\n')
-		line[len - 1] = '\0';
-	len = 0;
-	if (level <= FUSE_LOG_ERR)
-		snprintf(last_error, sizeof(last_error), "%s", line);
-	if (level <= FUSE_LOG_WARNING)
-		log_warn("%s", line);
-	else
-		log_dbg("%s", line);
-}
 
 static int add_arg(struct fuse_args *args, const char *flag, const char *value)
 {
@@ -204,16 +177,10 @@ int mount_session(const struct fs_options *opt, void *arg, struct fuse_session *
 	struct fuse_args args = FUSE_ARGS_INIT(0, NULL);
 	int r = mount_args(opt, &args);
 
-	if (r < 0) {
+	if (r < 0)
 		err_sys(e, r, "cannot build the mount options");
-	} else {
-		last_error[0] = '\0';
-		fuse_set_log_func(log_libfuse);
-		*ret = fuse_session_new(&args, &fs_lowlevel_ops, sizeof(fs_lowlevel_ops), arg);
-		if (!*ret)
-			r = err_set(e, -EINVAL, "libfuse rejected the mount options: %s",
-				    last_error);
-	}
+	else
+		r = session_new(&args, &fs_lowlevel_ops, arg, ret, e);
 	fuse_opt_free_args(&args);
 	return r;
 }

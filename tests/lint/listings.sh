@@ -15,6 +15,6 @@ refuse() {
 
 # These two files list only /proc and the mount point.
 refuse "a listing must tell an error from the end: use path_list" \
-	'\b(readdir|scandir|glob|nftw|path_next_entry)\(' 'fs/(caller|mount)\.c$'
+	'\b(readdir|scandir|glob|nftw|path_next_entry)\(' 'fs/(caller|session)\.c$'
 refuse "a failed lookup does not prove that a file is missing: use path_lacks or path_find" '!path_has\(' '$'
 exit "$bad"
