@@ -10,6 +10,12 @@ archive_disk_lib = static_library('archive_disk',
   dependencies: [types_dep, jansson, threads], include_directories: root_inc)
 archive_disk_dep = declare_dependency(link_with: archive_disk_lib, dependencies: [types_dep, jansson, threads])
 
+archive_view_lib = static_library('archive_view',
+  'view/source.c', 'view/blocks.c', 'view/listing.c', 'view/content.c', 'view/dumps.c', 'view/names.c',
+  'view/snapshots.c', 'view/view.c',
+  dependencies: [archive_disk_dep, content_dep], include_directories: root_inc)
+archive_view_dep = declare_dependency(link_with: archive_view_lib, dependencies: [archive_disk_dep, content_dep])
+
 archive_lib = static_library('archive',
   # Questions to the peer
   'peer/ask.c',
@@ -22,4 +28,4 @@ archive_lib = static_library('archive',
   'last_save.c', 'archive.c',
   dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
 archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc,
-  dependencies: [archive_disk_dep, cluster_dep, content_dep])
+  dependencies: [archive_view_dep, archive_disk_dep, cluster_dep, content_dep])

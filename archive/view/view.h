@@ -43,6 +43,8 @@ enum archive_view_kind {
 	ARCHIVE_VIEW_SNAPSHOT,
 	ARCHIVE_VIEW_FILES,
 	ARCHIVE_VIEW_BY_CID,
+	ARCHIVE_VIEW_INFO,
+	ARCHIVE_VIEW_DUMP,
 	ARCHIVE_VIEW_CONTENT,
 };
 
@@ -92,6 +94,10 @@ void archive_view_cancel(struct archive_view *view);
  * never returns (archive/job.h). The view must not be freed then. Any thread may call it, and it
  * does not wait. */
 bool archive_view_abandon(struct archive_view *view);
+
+/* Returns how many bytes at the start of @node are in use. They suffice to copy and to compare it.
+ * Any thread may call it, and it does not wait. */
+size_t archive_view_node_size(const struct archive_view_node *node);
 
 /* Finds the entry @name of @folder. @ret may be @folder. Returns 0, -ENOENT, -ENOTDIR,
  * -ENAMETOOLONG, or another -errno. If damage may have taken the name, that is -EIO. */
