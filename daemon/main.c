@@ -20,6 +20,7 @@
 #include "daemon/process.h"
 #include "daemon/secret.h"
 #include "daemon/subcommand.h"
+#include "daemon/view.h"
 #include "fs/fs.h"
 #include "types/hash.h"
 #include "util/path.h"
@@ -135,7 +136,7 @@ static int run_in_background(const struct options *options)
 	if (chdir("/") < 0)               /* the paths in the options are absolute */
 		log_warn("cannot change to the folder /, so the working directory stays in use: %s",
 			 strerror(errno));
-	code = daemon_run(options, report_ready, &ends[1], &e);
+	code = (options->archive ? view_run : daemon_run)(options, report_ready, &ends[1], &e);
 	ownership_return();
 	if (e.code)
 		quote_print(stderr, "pinfs: %s", e.msg);
@@ -158,6 +159,16 @@ static int command_mount(struct options *options, struct err *e)
 	return code;
 }
 
+static int command_view(struct options *options, struct err *e)
+{
+	const int code = daemon_code_of(options_make_absolute(options, e));
+
+	/* packages/pinfs-kubo only asks which Kubo is needed, and no answer means none. */
+	if (code != EXIT_OK || getenv("PINFS_TELL_KUBO"))
+		return code;
+	return options->foreground ? view_run(options, NULL, NULL, e) : run_in_background(options);
+}
+
 static void log_warning(void *arg, const char *msg)
 {
 	log_warn("%s", msg);
@@ -174,6 +185,8 @@ static int run(struct options *options, struct err *e)
 	if (!options->debug && prctl(PR_SET_DUMPABLE, 0) < 0)
 		log_warn("cannot disable core files, which may contain secrets: %s",
 			 strerror(errno));
+	if (options->command == COMMAND_MOUNT && options->archive)
+		return command_view(options, e);
 	if (options->command == COMMAND_MOUNT && !options->no_mount) {
 		if (mountpoint_refuse_archive(options->mountpoint, e) < 0)
 			return EXIT_USAGE;

@@ -133,7 +133,7 @@ int mountpoint_find(const struct options *options, struct mountpoint *ret, struc
 int mountpoint_refuse_archive(const char *path, struct err *e)
 {
 	const struct path by_default = default_path();
-	char absolute[PATH_MAX], word[QUOTE_WORD_MAX];
+	char absolute[PATH_MAX], word[QUOTE_WORD_MAX / 3]; /* The message has it twice. */
 
 	/* A peer that is mounted there may hang, and has no archive. */
 	if (!realpath(path ? path : by_default.s, absolute) || fs_is_pinfs(absolute) ||
@@ -145,12 +145,13 @@ int mountpoint_refuse_archive(const char *path, struct err *e)
 		    "the mount point %s holds a backup, which the mount would hide: move that "
 		    "folder, or name another mount point",
 		    by_default.s);
+	quote_shell(absolute, word, sizeof(word));
 	return err_set(
 	    e, -EINVAL,
-	    "the mount point holds a backup, which the mount would hide. Start %s without that "
-	    "path. Then archive/save adds to the backup, and this restores it: echo %s > "
-	    "~/pinfs/archive/restore",
-	    program_command(), quote_shell(absolute, word, sizeof(word)));
+	    "the mount point holds a backup, which the mount would hide. To look into it, "
+	    "run %s -o archive=%s ~/old. To restore it, start without that path, and run "
+	    "echo %s > ~/pinfs/archive/restore",
+	    program_command(), word, word);
 }
 
 /* ---- the note for the next start, in case this process is killed ---- */

@@ -22,6 +22,9 @@ const char options_help[] =
     "                    join the cluster of another machine, and mount the peer; there, cat\n"
     "                    peers/invite prints the invitation. With -, it is read from standard "
     "input\n"
+    "  pinfs -o archive=PATH [-f] [-d] MOUNTPOINT\n"
+    "                    show all snapshots of the backup in PATH as folders, read-only; this\n"
+    "                    needs no peer, no configuration and no Kubo\n"
     "  pinfs --init [--force] [--consensus crdt|raft] [--peers ADDR,...]\n"
     "        [--bootstrap ADDR]... [--custom-secret] [--randomports]\n"
     "        [--http-rights mount|all] [-o config=DIR]\n"
@@ -138,6 +141,18 @@ static int take_config(struct options *options, const char *folder, struct err *
 	return r;
 }
 
+static int take_archive(struct options *options, const char *path, struct err *e)
+{
+	if (!*path)
+		return err_set(e, -EINVAL,
+			       "-o archive= requires the folder of a backup, as in %s -o "
+			       "archive=/mnt/usb/pinfs ~/old",
+			       program_command());
+	free(options->archive);
+	options->archive = NULL;
+	return home_expand(path, &options->archive, e);
+}
+
 static int take_option(struct options *options, char *opt, struct err *e)
 {
 	char *value;
@@ -145,6 +160,8 @@ static int take_option(struct options *options, char *opt, struct err *e)
 
 	if ((value = value_of(opt, "config")))
 		r = take_config(options, value, e);
+	else if ((value = value_of(opt, "archive")) || strcmp(opt, "archive") == 0)
+		r = take_archive(options, value ? value : "", e);
 	else if ((value = value_of(opt, "access")))
 		options->access = value;
 	else if ((value = value_of(opt, "write")))
@@ -254,6 +271,27 @@ static int check_joining(const struct options *options, struct err *e)
 		    e, -EINVAL,
 		    "option --join cannot be used with --bootstrap, --peers, --consensus, "
 		    "--custom-secret, --force, -o offline or -o ro");
+	return 0;
+}
+
+/* The view of an archive is no peer. */
+static int check_view(const struct options *options, struct err *e)
+{
+	if (options->command == COMMAND_HELP || options->command == COMMAND_VERSION)
+		return 0;
+	if (options->command != COMMAND_MOUNT || options->invitation.len > 0 ||
+	    options->n_bootstrap > 0 || options->no_trust || options->on_demand ||
+	    options->no_mount || options->fresh || options->salvage || options->access ||
+	    options->write || options->backup)
+		return err_set(
+		    e, -EINVAL,
+		    "-o archive= only shows a backup, and starts no peer, so it takes no "
+		    "other command and no option of a peer; leave those out");
+	if (!options->mountpoint)
+		return err_set(
+		    e, -EINVAL,
+		    "-o archive= requires a mount point; add a new or empty folder, such "
+		    "as ~/old");
 	return 0;
 }
 
@@ -405,7 +443,7 @@ static int take_arguments(struct options *options, int argc, char **argv, struct
 	if (r == 0 && n > 0)
 		r = home_expand(argv[argc - 1], &options->expanded_mountpoint, e);
 	options->mountpoint = options->expanded_mountpoint;
-	if (r < 0 || !mounts || n == 0)
+	if (r < 0 || !mounts || n == 0 || options->archive)
 		return r;
 	r = check_word(options->mountpoint, e);
 	if (r < 0 && n == 1)
@@ -433,6 +471,8 @@ int options_parse(int argc, char **argv, struct options *ret, struct err *e)
 		r = check_joining(ret, e);
 	if (r == 0)
 		r = take_arguments(ret, argc, argv, e);
+	if (r == 0 && ret->archive)
+		r = check_view(ret, e);
 	if (r == 0)
 		r = buf_terminate(&ret->fuse);
 	return r;
@@ -460,13 +500,15 @@ int options_make_absolute(struct options *options, struct err *e)
 
 	if (!options->expanded_config)
 		options->expanded_config = config_default_folder();
-	/* --export can be given another folder. */
-	if (!options->expanded_config && options->command != COMMAND_EXPORT)
+	/* --export can be given another folder, and the view of an archive needs none. */
+	if (!options->expanded_config && options->command != COMMAND_EXPORT && !options->archive)
 		return err_set(e, -EINVAL,
 			       "neither IPFS_CLUSTER_PATH nor HOME is set: give -o config=DIR");
 	r = make_absolute(&options->expanded_config, e);
 	if (r == 0)
 		r = make_absolute(&options->expanded_mountpoint, e);
+	if (r == 0)
+		r = make_absolute(&options->archive, e);
 	options->config = options->expanded_config;
 	options->mountpoint = options->expanded_mountpoint;
 	return r;
@@ -486,6 +528,7 @@ void options_clear(struct options *options)
 {
 	free(options->expanded_config);
 	free(options->expanded_mountpoint);
+	free(options->archive);
 	buf_deinit(&options->fuse);
 	buf_wipe(&options->invitation);
 }

@@ -29,6 +29,8 @@ struct options {
 	 * pinset is printed. */
 	const char *mountpoint;
 	const char *config; /* The configuration folder, or NULL for the default folder. */
+	/* The path of -o archive=, with "~" expanded, or NULL for a peer. This struct owns it. */
+	char *archive;
 	/* The first argument if it names no folder, or NULL. It is also set after an error, since
 	 * the user may have meant a subcommand. */
 	const char *label;
@@ -79,7 +81,7 @@ int options_parse(int argc, char **argv, struct options *ret, struct err *e);
 
 /*
  * Sets options->config to the default configuration folder if the command line names no folder.
- * Then makes options->config and options->mountpoint absolute paths.
+ * Then makes options->config, options->mountpoint and options->archive absolute paths.
  *
  * Returns 0 or -errno. -EINVAL means that the default folder is needed, but neither
  * IPFS_CLUSTER_PATH nor HOME is set.

@@ -9,6 +9,7 @@ pinfs - keep folders and pins on several machines, shown as files
 *pinfs* [_OPTION_]... [[_FOLDER_] _MOUNTPOINT_]++
 *pinfs* *--join* _INVITATION_|*-* [_OPTION_]... [_MOUNTPOINT_]++
 *pinfs* *--no-mount* [_OPTION_]...++
+*pinfs* *-o archive=*_PATH_ [_OPTION_]... _MOUNTPOINT_++
 *pinfs* *--init* [_OPTION_]...++
 *pinfs* *--check* [*-o* _OPTION_,...] [_MOUNTPOINT_]++
 *pinfs* *--export* [*-o* _OPTION_,...] [_FOLDER_]++
@@ -46,7 +47,8 @@ contains a slash, and removes it at the end. After a crash, it stays until the
 next start, and only root can access it. An existing mount point is not changed.
 A dead FUSE mount there is detached first, and a live one of *pinfs* is an
 error. The mount point and the folders of the peer must not contain each other.
-A folder that holds an archive is refused, because the mount would hide it.
+A folder that holds an archive is refused, because the mount would hide it;
+*-o archive=* shows what is in it.
 
 Programs such as *rsync --delete* mistake an unmounted folder for an empty
 pinset. So a script should first run *test -e MOUNTPOINT/health/ready*.
@@ -170,6 +172,10 @@ in an existing _service.json_.
 *-o config=*_DIR_
 	Use this configuration folder.
 
+*-o archive=*_PATH_
+	Start no peer, but show the backup in the folder _PATH_; see LOOKING INTO A
+	BACKUP.
+
 *-o offline*
 	Contact neither other peers nor Kubo, in order to read, import or reset the
 	pinset of a stopped peer. _health/ready_ is 0, and pins stay queued.
@@ -248,6 +254,65 @@ addresses and a new secret from them.
 
 An invitation works for any number of machines, until the secret or all its
 addresses change. See _docs/machines.md_.
+
+# LOOKING INTO A BACKUP
+
+*pinfs -o archive=*_PATH_ _MOUNTPOINT_ shows all snapshots of the archive in
+the folder _PATH_ as a read-only tree, the *view*. It needs no peer, no
+configuration and no Kubo, so any machine with *pinfs* and the disk will do.
+
+```
+$ pinfs -o archive=/mnt/usb/pinfs ~/old
+$ ls ~/old/*/files/docs/tax.txt
+$ cp -a ~/old/2027-01-03T02-00-00Z/files/docs/tax.txt .
+$ fusermount3 -u ~/old
+```
+
+_SNAPSHOT/_
+	Each snapshot is a folder, with the name of its file without _.car_, and
+	with the time of its dump. The name of one that lacks something ends in
+	_.incomplete_. The name with _.car_ works too.
+
+_SNAPSHOT/files/NAME_
+	These are the folders and the other named pins that were present, with the
+	names, modes and times of *pinfs-files*(7). If several pins had one name,
+	the newest has it, and the others appear as _NAME~SUFFIX_. A version that
+	another one includes does not appear. _~versions_ does not exist here.
+
+_SNAPSHOT/by-cid/CID_
+	This is any pin of the snapshot, also an earlier version of a folder. The
+	listing has only the pins without a name.
+
+_SNAPSHOT/pins.json_
+	This is the dump, which has the CID, the name and the options of each pin.
+
+_SNAPSHOT/info.json_
+	This file has the time, the number of pins, and what the save could not get.
+
+All files belong to the user who has mounted the view. Only that user may read
+the last two, even with *-o allow_other*. _MOUNTPOINT_ must be empty or missing,
+and outside of the archive. A relative _PATH_ works, and helps if the absolute
+one has a comma. *-f*, *-d* and the options of libfuse work as for a peer, and
+so do SIGNALS. Options that only a peer can use are refused.
+
+*Saves and disks.* The view writes nothing to the archive, and takes no lock.
+Saves, checks and prunes work while it is mounted, and new, renamed and removed
+snapshots show within a second. An open file survives a prune, unless all
+snapshots with its content were removed. After an idle second, the view has no
+file open, so the disk can be unmounted. Reads then fail with EIO until it is
+back. A disk that hangs stops only the view.
+
+*Damage.* The view hashes each block. A file with wrong or missing bytes fails
+with EIO, and all others stay readable. A damaged large folder or dump lists its
+readable names, and then fails with EIO. So does the lookup of a name that may
+be lost. The log has the reason. Nothing that has failed is remembered, so
+copying a good pack over a damaged one helps at once.
+
+*Costs.* The first access reads the indexes of all packs, and the first access
+to the pins of a snapshot reads those parts of its dump that no other one has
+supplied. Both go to temporary files in _$TMPDIR_ or _/var/tmp_. The mode, the
+size and the time of a file are in its first block, so *ls -l* reads up to
+256 KiB of each file, unlike *ls* and *find -name*.
 
 # FSTAB AND SYSTEMD
 
@@ -438,7 +503,8 @@ meta page cannot be written, *pinfs* exits with 1. See _docs/recovery.md_.
 
 2
 	The usage, a mount option or a group is wrong, or the mount point overlaps
-	with a folder of the peer or holds an archive.
+	with a folder of the peer or holds an archive. With *-o archive=*, _PATH_
+	is a file, or the mount point is not empty or is in the archive.
 
 75
 	The configuration folder is in use, by the process that the message names.

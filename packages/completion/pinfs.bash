@@ -11,7 +11,7 @@ _pinfs() {
 		key=${COMP_WORDS[COMP_CWORD - 2]##*,}
 	fi
 	case $key in
-	config)
+	config | archive)
 		compopt -o filenames
 		mapfile -t COMPREPLY < <(compgen -d -- "$cur")
 		return
@@ -26,7 +26,7 @@ _pinfs() {
 		[[ $cur != *,* ]] || head=${cur%,*},
 		compopt -o nospace
 		mapfile -t COMPREPLY < <(compgen -P "$head" \
-			-W 'config= offline ro fresh salvage access= write= backup= allow_other' -- "${cur##*,}")
+			-W 'config= archive= offline ro fresh salvage access= write= backup= allow_other' -- "${cur##*,}")
 		return
 		;;
 	--consensus)
