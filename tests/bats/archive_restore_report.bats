@@ -3,7 +3,6 @@
 # bats file_tags=asan
 # shellcheck disable=SC2016 # the commands of the reports expand their variables
 load lib/common
-load lib/http
 load lib/archive
 
 setup_file() {
@@ -15,6 +14,9 @@ setup() {
 	skip_without_kubo
 	cd "$BATS_TEST_TMPDIR" || return
 	A=$(archive_folder "Ann's secret place") F=$M/files
+	mkdir bin
+	ln -s "$PINFS" bin/pinfs
+	PATH=$PWD/bin:$PATH
 	rm -rf "$C" "$M.log"
 	pinfs_init "$C"
 	pinfs_start "$M" "$C"
@@ -23,6 +25,7 @@ setup() {
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || timeout 10 cat "$M/archive/result" || true
 	journey_log
+	! mounted "$BATS_TEST_TMPDIR/old" || fusermount3 -uz "$BATS_TEST_TMPDIR/old"
 	[ ! -e "$M.pid" ] || pinfs_stop "$M"
 }
 
@@ -64,6 +67,12 @@ paste_warning() {
 	bash -ex pasted 3>&-
 }
 
+# view_has_docs: checks the view in ~/old, and ends it.
+view_has_docs() {
+	grep -x docs "$HOME"/old/*/files/docs/text
+	fusermount3 -uz "$HOME/old"
+}
+
 @test "a restore after a save of the loss names the missing folders, and its commands bring them back" {
 	local names=(docs "Ann's \$(touch run) <b>" $'two\n  lines')
 	make_folders "${names[@]}"
@@ -79,6 +88,13 @@ paste_warning() {
 	stage "only the warning has the path of the archive"
 	warning | grep -F "secret place"
 	fails grep "secret place" "$M/health/problems" "$M/health/problems.json" "$M/audit" "$M.log"
+
+	stage "both give the command for the view"
+	export HOME=$PWD
+	paste_remedy archive=
+	view_has_docs
+	paste_warning archive=
+	view_has_docs
 
 	stage "other commands, and a restore that cannot begin, leave the report"
 	archive_do save "$A"
