@@ -1,379 +1,374 @@
 /*
- * Normal path: archive_post passes a request to the loop, which starts a worker. The worker runs
- * the command, and posts its end to the loop, which joins it and answers.
- *
- * Meanwhile, a timer looks for reasons to cancel the job. If the worker does not end soon after
- * that, the request is answered without it, and the next request waits a while for the worker.
+ * Joins the parts: it passes the requests of users, and the steps that the daily plan asks for, to
+ * the runner, and records their outcomes in the plan and in the record of the last save.
  */
 #include "archive/archive.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
-#include "archive/disk/check.h"
+#include "archive/daily_plan.h"
 #include "archive/disk/folder.h"
-#include "archive/disk/prune.h"
-#include "archive/last_save.h"
-#include "archive/peer/commands.h"
+#include "archive/runner.h"
 #include "cluster/context/log_events.h"
 #include "cluster/context/options.h"
+#include "cluster/context/state_file.h"
 #include "cluster/journal/journal.h"
+#include "cluster/safety/complete.h"
 #include "util/clock.h"
-#include "util/pace.h"
-#include "util/timer.h"
 
 #define LOG_AREA "archive"
 #include "util/log.h"
 
-#define WATCH_MS 100
-/* A job that makes no progress for this long is cancelled. */
-#define IDLE_MS timer_ms("archive_idle", 600000)
-/* For this long after a cancellation, the answer and a stop wait for the worker. */
-#define CANCEL_MS timer_ms("archive_cancel", 1000)
-/* For this long after a cancellation, the next request waits for the worker, which may be syncing a
- * pack to a slow disk. */
-#define ENDING_MS timer_ms("archive_ending", 30000)
+#define PLAN_FILE "daily"
+#define PLAN_FILE_MAX ((size_t)1 << 20)
+#define TICKETS_PREFIX "daily-"
 
 struct archive {
 	struct cluster *cluster;
+	struct runner *runner;
 
 	/* Only the loop uses these. */
-	uv_timer_t watch; /* It runs while there is a worker. */
-	uv_thread_t worker;
-	bool has_worker, is_stopping;
-	int64_t cancelled_ms;            /* It is valid if the job is cancelled. */
-	struct archive_request *current; /* the request of the job, until it is answered */
-	struct archive_request *next;    /* a request that waits for a worker that is ending */
+	struct archive_request step; /* of the daily run */
+	bool has_step;               /* The runner has not answered it yet. */
+	char tickets[sizeof(TICKETS_PREFIX) + PEERID_TEXT_MAX];
 
-	struct archive_peer peer; /* It does not change while there is a worker. */
-	struct mbox_msg ended;    /* The worker posts it as its last action. */
-
-	pthread_mutex_t lock;         /* guards the following fields */
-	struct archive_latest latest; /* It does not change while there is a worker. */
-	struct archive_saves saves;
+	/* Only the loop changes the following fields. It takes the lock for that, and other threads
+	 * take it to read. */
+	pthread_mutex_t lock;
+	struct last_save record;
+	struct daily_plan plan;
 	struct problems restore_report; /* what the last restore has not brought back */
 };
 
-/* Returns the facts about the saves if the latest job, a save, has this outcome. */
-static struct archive_saves saves_after(struct archive *archive, enum archive_state verdict,
-					int status)
+static int64_t now_ms(void)
 {
-	struct archive_saves saves = archive_saves(archive);
-
-	saves.attempt_ms = archive->latest.started_ns / 1000000;
-	saves.verdict = verdict;
-	saves.status = status;
-	if (verdict == ARCHIVE_DONE)
-		saves.complete_ms = saves.attempt_ms;
-	return saves;
+	return clock_now_ns() / NS_PER_MS;
 }
 
-/* ---- the worker ---- */
-
-static int run_command(const struct archive_peer *peer, struct err *e)
+/* The audit gets no reason, which could contain the path. */
+static void audit(struct archive *archive, const struct archive_request *rq, int status)
 {
-	switch (peer->job->command) {
-	case ARCHIVE_SAVE:
-		return archive_peer_save(peer, e);
-	case ARCHIVE_RESTORE:
-		return archive_peer_restore(peer, e);
-	case ARCHIVE_CHECK:
-		return archive_check_run(peer->job, e);
-	case ARCHIVE_HEAL:
-		return archive_peer_heal(peer, e);
-	case ARCHIVE_PRUNE:
-		return archive_prune_run(peer->job, e);
-	case ARCHIVE_COMMAND_NR:
-		break;
-	}
-	abort();
+	char more[64];
+
+	snprintf(more, sizeof(more), "\"command\":\"%s\"%s", archive_command_name(rq->command),
+		 rq->is_daily ? ",\"daily\":true" : "");
+	audit_line(archive->cluster, &rq->who, "archive", more, status, NULL);
+	journal_flush(cluster_audit(archive->cluster));
 }
 
-static void record_save(struct archive *archive, enum archive_state verdict, int status)
-{
-	if (archive->peer.job->command == ARCHIVE_SAVE) {
-		const struct archive_saves saves = saves_after(archive, verdict, status);
+/* ---- the record of the last save ---- */
 
-		last_save_write(archive->cluster, &saves);
-	}
+/* This verdict stays on the disk if the process ends before a user's save does. A daily one is
+ * simply repeated. */
+static void on_began(void *arg, const struct archive_request *rq, struct archive_job *job)
+{
+	const struct archive *archive = arg;
+	struct last_save killed = archive->record;
+
+	if (job->command != ARCHIVE_SAVE || rq->is_daily)
+		return;
+	last_save_note_save(&killed, job, ARCHIVE_FAILED, -ECANCELED);
+	last_save_write(archive->cluster, &killed);
 }
 
-static void work(void *arg)
+/* Returns the findings of @job, or none if it is NULL or its worker still runs. */
+static struct archive_findings findings_of(struct archive_job *job)
 {
+	return job && archive_job_state(job, NULL) != ARCHIVE_RUNNING
+		   ? job->findings
+		   : (struct archive_findings){ .health = ARCHIVE_UNJUDGED };
+}
+
+static void on_decided(void *arg, struct archive_job *job, enum archive_state verdict, int status)
+{
+	const struct archive_findings findings = findings_of(job);
 	struct archive *archive = arg;
-	const struct archive_peer peer = archive->peer;
-	struct err e = { 0 };
-	int r;
+	bool has_changed = true;
 
-	pthread_setname_np(pthread_self(), "archive");
-	/* This verdict stays on the disk if the process ends before the save does. */
-	record_save(archive, ARCHIVE_FAILED, -ECANCELED);
-	r = run_command(&peer, &e);
-	r = archive_job_end(peer.job, r, &e);
-	record_save(archive, archive_job_state(peer.job, NULL), r);
-	mbox_post(cluster_options(peer.cluster)->mbox, &archive->ended);
+	pthread_mutex_lock(&archive->lock);
+	if (job->command == ARCHIVE_SAVE)
+		last_save_note_save(&archive->record, job, verdict, status);
+	else
+		has_changed = last_save_note_health(&archive->record, findings.folder_key,
+						    findings.health, now_ms());
+	archive_job_take_report(job, &archive->restore_report);
+	pthread_mutex_unlock(&archive->lock);
+	if (has_changed && !cluster_options(archive->cluster)->read_only)
+		last_save_write(archive->cluster, &archive->record);
 }
 
-/* ---- answers ---- */
+/* ---- daily runs ---- */
 
-/* Ends @rq with the code of @e. The audit gets no reason, which could contain the path. */
-static void answer(struct archive_request *rq, const struct err *e)
+static int store_plan(const struct archive *archive, const struct daily_plan *plan, struct err *e)
 {
-	struct cluster *cluster = rq->archive->cluster;
-	char more[32];
+	json_t *doc = daily_plan_to_json(plan);
+	const int r = state_file_write(archive->cluster, PLAN_FILE, doc, e);
 
-	snprintf(more, sizeof(more), "\"command\":\"%s\"", archive_command_name(rq->command));
-	audit_line(cluster, &rq->who, "archive", more, e->code, NULL);
-	journal_flush(cluster_audit(cluster));
+	json_decref(doc);
+	return r;
+}
+
+/* A new cluster has nothing to save. Once there was a backup, an empty pinset is a failure. */
+static bool is_ready_to_save(const struct archive *archive)
+{
+	struct store_info info;
+
+	return cluster_complete(archive->cluster, NULL) == 0 &&
+	       cluster_caught_up(archive->cluster) &&
+	       (archive->record.saves.complete_ms > 0 ||
+		store_info_read(cluster_store(archive->cluster), &info) < 0 || info.pins > 0);
+}
+
+static int check_step(struct archive_request *rq, struct err *e)
+{
+	enum archive_command command;
+
+	return daily_plan_step(&rq->archive->plan, &command)
+		   ? 0
+		   : err_set(e, -ECANCELED, "cancelled, because daily backups were turned off");
+}
+
+/* Submits the step of the run, if there is a run. */
+static void submit_step(struct archive *archive)
+{
+	struct archive_request *step = &archive->step;
+	const char *path = daily_plan_step(&archive->plan, &step->command);
+
+	if (!path)
+		return;
+	snprintf(step->line.s, sizeof(step->line.s), "%s", path);
+	step->tickets = step->command == ARCHIVE_DAILY ? NULL : archive->tickets;
+	archive->has_step = true;
+	runner_submit(archive->runner, step);
+}
+
+/* Absence, cancellation, a held lock and not having caught up are no failures. */
+static enum daily_outcome judge_step(const struct archive *archive, struct archive_job *job,
+				     enum archive_state verdict, int status)
+{
+	const struct archive_findings findings = findings_of(job);
+	const enum archive_command command = archive->step.command;
+
+	if (status == 0)
+		return DAILY_PASSED;
+	if (findings.health == ARCHIVE_DAMAGED)
+		return DAILY_DAMAGED;
+	if (verdict == ARCHIVE_INCOMPLETE)
+		return command == ARCHIVE_SAVE ? DAILY_INCOMPLETE : DAILY_PASSED;
+	if (status == -ECANCELED)
+		return DAILY_CANCELLED;
+	if (findings.is_absent)
+		return DAILY_ABSENT;
+	if (status == -EBUSY || (status == -ETIMEDOUT && command == ARCHIVE_LOOK) ||
+	    (status == -ENODATA && !is_ready_to_save(archive)))
+		return DAILY_DEFERRED;
+	return DAILY_FAILED;
+}
+
+static void end_step(struct archive *archive, struct archive_job *job, enum archive_state verdict,
+		     const struct err *e)
+{
+	const struct daily_report report = {
+		.outcome = judge_step(archive, job, verdict, e->code),
+		.began_ms = job ? job->started_ns / NS_PER_MS : now_ms(),
+		.findings = findings_of(job),
+		.error = e,
+	};
+	const bool counts = report.outcome != DAILY_ABSENT && report.outcome != DAILY_DEFERRED &&
+			    report.outcome != DAILY_CANCELLED;
+	struct err failure = { 0 };
+	bool must_store;
+
+	archive->has_step = false;
+	if (check_step(&archive->step, NULL) < 0)
+		return;
+	if (job && counts)
+		on_decided(archive, job, verdict, e->code);
+	if (counts && archive->step.command != ARCHIVE_LOOK)
+		audit(archive, &archive->step, e->code);
+	pthread_mutex_lock(&archive->lock);
+	must_store = daily_plan_end_step(&archive->plan, &report, now_ms());
+	pthread_mutex_unlock(&archive->lock);
+	if (must_store && store_plan(archive, &archive->plan, &failure) < 0)
+		log_warn("%s; after a restart, this peer will repeat the daily backup",
+			 failure.msg);
+	submit_step(archive);
+}
+
+void archive_tick(struct archive *archive, struct content *content, const char *mount_point)
+{
+	const struct cluster_options *options = cluster_options(archive->cluster);
+	const int64_t now = now_ms();
+
+	if (options->offline || options->read_only || archive->has_step ||
+	    !runner_is_idle(archive->runner) || !daily_plan_is_due(&archive->plan, now) ||
+	    !is_ready_to_save(archive))
+		return;
+	archive->step.content = content;
+	archive->step.mount_point = mount_point;
+	pthread_mutex_lock(&archive->lock);
+	daily_plan_begin(&archive->plan, now);
+	pthread_mutex_unlock(&archive->lock);
+	submit_step(archive);
+}
+
+/* ---- the requests of users ---- */
+
+/* Adds @path to the plan, or with NULL turns daily backups off. Nothing changes unless that is on
+ * the disk. */
+static int change_plan(struct archive *archive, const char *path, struct err *e)
+{
+	struct daily_plan *plan = malloc(sizeof(*plan));
+	struct last_save record = archive->record;
+	int r = 0;
+
+	if (!plan)
+		return err_sys(e, -ENOMEM, "cannot change the daily backups");
+	*plan = archive->plan;
+	if (path)
+		r = daily_plan_add(plan, path, now_ms(), e);
+	else
+		daily_plan_turn_off(plan, &record);
+	if (r == 0)
+		r = store_plan(archive, plan, e);
+	if (r == 0) {
+		pthread_mutex_lock(&archive->lock);
+		archive->plan = *plan;
+		archive->record = record;
+		pthread_mutex_unlock(&archive->lock);
+	}
+	if (r == 0 && !path)
+		last_save_write(archive->cluster, &record);
+	free(plan);
+	return r;
+}
+
+static void answer_user(struct archive *archive, struct archive_request *rq, const struct err *e)
+{
+	audit(archive, rq, e->code);
 	rq->done(rq, e->code, e);
 }
 
-/* Makes the outcome of the job known, and answers its request unless that was done before. */
-static void announce(struct archive *archive, enum archive_state verdict, const struct err *e)
+static void on_answer(void *arg, struct archive_request *rq, struct archive_job *job,
+		      enum archive_state verdict, const struct err *e)
 {
-	struct archive_request *rq = archive->current;
+	struct archive *archive = arg;
+	struct err result = *e;
 
-	if (archive->peer.job->command == ARCHIVE_SAVE) {
-		const struct archive_saves saves = saves_after(archive, verdict, e->code);
-
+	if (rq->is_daily) {
+		end_step(archive, job, verdict, e);
+		return;
+	}
+	if (rq->command != ARCHIVE_DAILY) {
 		pthread_mutex_lock(&archive->lock);
-		archive->saves = saves;
+		daily_plan_postpone(&archive->plan, now_ms());
 		pthread_mutex_unlock(&archive->lock);
+	} else if (e->code == 0) {
+		change_plan(archive, rq->line.s, &result);
 	}
-	pthread_mutex_lock(&archive->lock);
-	archive_job_take_report(archive->peer.job, &archive->restore_report);
-	pthread_mutex_unlock(&archive->lock);
-	archive->current = NULL;
-	if (rq)
-		answer(rq, e);
+	answer_user(archive, rq, &result);
 }
 
-static int explain_stop(struct err *e)
+static bool says_off(const char *line)
 {
-	return err_set(e, -ECANCELED,
-		       "cancelled, because the peer is shutting down; repeat the command when the "
-		       "peer runs again");
+	line += strspn(line, " \t");
+	return strncasecmp(line, "off", 3) == 0 && line[3 + strspn(line + 3, " \t")] == '\0';
 }
 
-/* ---- starting a job ---- */
-
-/* A check or a restore is needed most when a disk has failed, which can be that of the data
- * folder. */
-static const char *find_spool_folder(const struct cluster_options *options)
-{
-	const char *const places[] = { options->read_only ? NULL : options->data_folder,
-				       PATH_TEMPORARY_FOLDERS };
-
-	for (size_t i = 0; i < ARRAY_LEN(places); i++)
-		if (places[i] && places[i][0] && path_try_write(places[i]) == 0)
-			return places[i];
-	return options->data_folder; /* A spool of moderate size then stays on the heap. */
-}
-
-static void on_watch(uv_timer_t *timer);
-
-static void start_job(struct archive *archive, struct archive_request *rq)
-{
-	const struct archive_job_options options = {
-		.command = rq->command,
-		.line = rq->line.s,
-		.mount_point = rq->mount_point,
-		.spool_folder = find_spool_folder(cluster_options(archive->cluster)),
-	};
-	struct archive_job *job, *before = archive->latest.job;
-	struct err e = { 0 };
-	int r;
-
-	assert(!archive->has_worker && !archive->current);
-	if (archive_job_new(&options, &job, &e) < 0) {
-		answer(rq, &e);
-		return;
-	}
-	archive_job_follow(job, before);
-	pthread_mutex_lock(&archive->lock);
-	archive->latest =
-	    (struct archive_latest){ job, archive->latest.number + 1, clock_now_ns() };
-	pthread_mutex_unlock(&archive->lock);
-	archive_job_unref(before);
-	archive->current = rq;
-	archive->peer = (struct archive_peer){
-		.job = job, .cluster = archive->cluster, .content = rq->content, .who = rq->who
-	};
-	/* Use libuv, because the default stack of pthread_create is small in some C libraries. */
-	r = uv_thread_create(&archive->worker, work, archive);
-	if (r < 0) {
-		archive_job_end(job, err_sys(&e, r, "cannot start a thread"), &e);
-		announce(archive, ARCHIVE_FAILED, &e);
-		return;
-	}
-	archive->has_worker = true;
-	uv_timer_start(&archive->watch, on_watch, WATCH_MS, WATCH_MS);
-}
-
-/* Returns whether the job was cancelled at least @ms ago. */
-static bool is_overdue(const struct archive *archive, int64_t ms)
-{
-	return archive->peer.job->is_cancelled && clock_mono_ms() - archive->cancelled_ms >= ms;
-}
-
-/* Returns 0 if a request may wait for the worker, since that is about to end, or -EBUSY. */
-static int check_ending(struct archive *archive, struct err *e)
-{
-	struct archive_job *job = archive->peer.job;
-	const char *name = archive_command_name(job->command);
-
-	if (is_overdue(archive, ENDING_MS))
-		return err_set(e, -EBUSY,
-			       "archive/%s was cancelled, but has not ended, probably because the "
-			       "disk of its archive does not answer; check that disk, or restart "
-			       "pinfs",
-			       name);
-	if (!archive->next &&
-	    (job->is_cancelled || archive_job_state(job, NULL) != ARCHIVE_RUNNING))
-		return 0;
-	return err_set(e, -EBUSY,
-		       "archive/%s is running, and only one command runs at a time; archive/result "
-		       "shows its progress",
-		       name);
-}
-
-/* Starts @rq, lets it wait, or refuses it. */
-static void admit(struct archive *archive, struct archive_request *rq)
-{
-	struct err e = { 0 };
-	const int r = archive->is_stopping ? explain_stop(&e) : rq->check(rq, &e);
-
-	if (r < 0 || (archive->has_worker && check_ending(archive, &e) < 0))
-		answer(rq, &e);
-	else if (archive->has_worker)
-		archive->next = rq;
-	else
-		start_job(archive, rq);
-}
-
-static void admit_next(struct archive *archive)
-{
-	struct archive_request *rq = archive->next;
-
-	archive->next = NULL;
-	if (rq)
-		admit(archive, rq);
-}
-
-/* ---- watching and ending a job ---- */
-
-/* Returns 0, or the reason for which the job must be cancelled. */
-static int check_job(struct archive *archive, struct err *e)
-{
-	if (archive->is_stopping)
-		return explain_stop(e);
-	if (archive_job_idle_ms(archive->peer.job) >= IDLE_MS)
-		return err_set(e, -ETIMEDOUT,
-			       "cancelled after %" PRId64 " s without progress; check the disk of "
-			       "the archive and health/problems, and repeat the command",
-			       IDLE_MS / 1000);
-	return archive->current->check(archive->current, e);
-}
-
-static void watch_job(struct archive *archive)
-{
-	struct archive_job *job = archive->peer.job;
-	struct err e = { 0 };
-
-	if (!archive->current)
-		return;
-	if (!job->is_cancelled && check_job(archive, &e) < 0) {
-		archive->cancelled_ms = clock_mono_ms();
-		archive_job_cancel(job, &e);
-	} else if (is_overdue(archive, CANCEL_MS)) {
-		archive_job_check(job, &e);
-		announce(archive, ARCHIVE_FAILED, &e);
-	}
-}
-
-static void on_watch(uv_timer_t *timer)
-{
-	struct archive *archive = container_of(timer, struct archive, watch);
-
-	pace_note_work(cluster_options(archive->cluster)->pace);
-	watch_job(archive);
-	admit_next(archive);
-}
-
-static void on_ended(struct mbox_msg *msg)
-{
-	struct archive *archive = container_of(msg, struct archive, ended);
-	struct err e = { 0 };
-	const enum archive_state verdict = archive_job_state(archive->peer.job, &e);
-
-	uv_thread_join(&archive->worker);
-	archive->has_worker = false;
-	uv_timer_stop(&archive->watch);
-	announce(archive, verdict, &e);
-	admit_next(archive);
-}
-
+/* Turning daily backups off needs no worker, so it also works while a disk hangs. */
 static void on_posted(struct mbox_msg *msg)
 {
 	struct archive_request *rq = container_of(msg, struct archive_request, msg);
+	struct archive *archive = rq->archive;
+	struct err e = { 0 };
 
-	watch_job(rq->archive); /* Its user may have cancelled since the timer last fired. */
-	admit(rq->archive, rq);
+	if (rq->command == ARCHIVE_DAILY && says_off(rq->line.s)) {
+		change_plan(archive, NULL, &e);
+		answer_user(archive, rq, &e);
+	} else {
+		runner_submit(archive->runner, rq);
+	}
 }
 
 void archive_post(struct archive *archive, struct archive_request *rq)
 {
 	rq->archive = archive;
+	rq->is_daily = false;
+	rq->tickets = NULL;
 	rq->msg.fn = on_posted;
 	mbox_post(cluster_options(archive->cluster)->mbox, &rq->msg);
 }
 
 /* ---- the life cycle ---- */
 
-int archive_new(struct cluster *cluster, struct archive **ret, struct err *e)
+/* A path that has left the setting is new when it returns, so the file must lose it at once. */
+static int load_plan(struct archive *archive, const struct archive_options *options, struct err *e)
+{
+	const struct cluster_options *cluster = cluster_options(archive->cluster);
+	json_t *stored = NULL, *loaded;
+	struct err failure = { 0 };
+	int r = state_file_read(archive->cluster, PLAN_FILE, PLAN_FILE_MAX, &stored);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot read the paths of the daily backups");
+	if (!stored && path_has(cluster->data_folder, PLAN_FILE))
+		log_warn("cannot use %s; write the paths of your daily backups to archive/daily "
+			 "again",
+			 path_in(cluster->data_folder, PLAN_FILE).s);
+	r = daily_plan_load(&archive->plan, stored, options->daily_paths, options->n_daily_paths,
+			    e);
+	loaded = daily_plan_to_json(&archive->plan);
+	if (r == 0 && stored && !cluster->offline && !cluster->read_only &&
+	    !json_equal(stored, loaded) &&
+	    state_file_write(archive->cluster, PLAN_FILE, loaded, &failure) < 0)
+		log_warn("%s", failure.msg);
+	json_decref(loaded);
+	json_decref(stored);
+	return r;
+}
+
+int archive_new(const struct archive_options *options, struct archive **ret, struct err *e)
 {
 	struct archive *archive = calloc(1, sizeof(*archive));
+	const struct runner_hooks hooks = { on_began, on_decided, on_answer, archive };
+	int r;
 
 	if (!archive)
 		return err_sys(e, -ENOMEM, "starting");
-	archive->cluster = cluster;
-	archive->ended.fn = on_ended;
-	archive->saves = last_save_read(cluster);
+	archive->cluster = options->cluster;
+	archive->step = (struct archive_request){
+		.who.uid = CLUSTER_NO_UID, .check = check_step, .archive = archive, .is_daily = true
+	};
+	snprintf(archive->tickets, sizeof(archive->tickets), TICKETS_PREFIX "%s",
+		 peerid_text(&cluster_options(archive->cluster)->self).s);
+	last_save_read(archive->cluster, &archive->record);
+	r = load_plan(archive, options, e);
+	if (r == 0 && runner_new(archive->cluster, &hooks, &archive->runner) < 0)
+		r = err_sys(e, -ENOMEM, "starting");
+	if (r < 0) {
+		free(archive);
+		return r;
+	}
 	pthread_mutex_init(&archive->lock, NULL);
-	uv_timer_init(cluster_options(cluster)->loop, &archive->watch);
 	*ret = archive;
 	return 0;
 }
 
 bool archive_drain(struct archive *archive)
 {
-	archive->is_stopping = true;
-	watch_job(archive);
-	admit_next(archive);
-	if (archive->has_worker) {
-		if (archive->current || !archive_job_abandon(archive->peer.job))
-			return false;
-		log_warn("stopping without the end of archive/%s, which waits for its disk",
-			 archive_command_name(archive->peer.job->command));
-		archive_job_ref(archive->peer.job); /* The worker reads it if the disk answers. */
-		pthread_detach(archive->worker);
-		archive->has_worker = false;
-	}
-	if (!uv_is_closing((uv_handle_t *)&archive->watch))
-		uv_close((uv_handle_t *)&archive->watch, NULL);
-	return true;
+	return runner_drain(archive->runner);
 }
 
 void archive_free(struct archive *archive)
 {
 	if (!archive)
 		return;
-	assert(!archive->has_worker && !archive->current && !archive->next);
-	archive_job_unref(archive->latest.job);
+	runner_free(archive->runner);
 	problems_deinit(&archive->restore_report);
 	pthread_mutex_destroy(&archive->lock);
 	free(archive);
@@ -383,14 +378,7 @@ void archive_free(struct archive *archive)
 
 struct archive_latest archive_latest(struct archive *archive)
 {
-	struct archive_latest latest;
-
-	pthread_mutex_lock(&archive->lock);
-	latest = archive->latest;
-	if (latest.job)
-		archive_job_ref(latest.job);
-	pthread_mutex_unlock(&archive->lock);
-	return latest;
+	return runner_latest(archive->runner);
 }
 
 struct archive_saves archive_saves(struct archive *archive)
@@ -398,33 +386,53 @@ struct archive_saves archive_saves(struct archive *archive)
 	struct archive_saves saves;
 
 	pthread_mutex_lock(&archive->lock);
-	saves = archive->saves;
+	saves = archive->record.saves;
 	pthread_mutex_unlock(&archive->lock);
 	return saves;
 }
 
-void archive_problems(struct archive *archive, struct problems *problems)
+size_t archive_daily_count(struct archive *archive)
 {
-	const struct archive_saves saves = archive_saves(archive);
+	size_t n = 0;
 
 	pthread_mutex_lock(&archive->lock);
+	while (daily_plan_path(&archive->plan, n))
+		n++;
+	pthread_mutex_unlock(&archive->lock);
+	return n;
+}
+
+int archive_daily_path(struct archive *archive, size_t n, struct path *ret)
+{
+	const char *path;
+
+	pthread_mutex_lock(&archive->lock);
+	path = daily_plan_path(&archive->plan, n);
+	if (path)
+		snprintf(ret->s, sizeof(ret->s), "%s", path);
+	pthread_mutex_unlock(&archive->lock);
+	return path ? 0 : -ENOENT;
+}
+
+int archive_daily_render(struct archive *archive, struct buf *out)
+{
+	int r;
+
+	pthread_mutex_lock(&archive->lock);
+	r = daily_plan_render(&archive->plan, &archive->record, now_ms(), out);
+	pthread_mutex_unlock(&archive->lock);
+	return r;
+}
+
+void archive_problems(struct archive *archive, struct problems *problems)
+{
+	struct dismissals dismissals;
+
+	dismissals_read(archive->cluster, &dismissals);
+	pthread_mutex_lock(&archive->lock);
+	daily_plan_problems(&archive->plan, &archive->record, now_ms(), &dismissals, problems);
 	problems_append(problems, &archive->restore_report);
 	pthread_mutex_unlock(&archive->lock);
-	if (saves.status == 0)
-		return;
-	problems_add(problems, PROBLEM_SAVE_FAILED, fact_time("time", saves.attempt_ms * 1000000));
-	if (saves.verdict == ARCHIVE_INCOMPLETE)
-		problems_add_fact(problems, fact_flag("incomplete", true));
-	else if (saves.status == -ECANCELED || saves.status == -EINTR)
-		problems_add_fact(problems, fact_flag("interrupted", true));
-	else
-		problems_add_fact(problems, fact_text("reason", strerror(-saves.status)));
-	if (saves.status == -ENODATA)
-		problems_add_fact(problems, fact_flag("lacks_pins", true));
-	if (saves.complete_ms > 0)
-		problems_add_fact(problems,
-				  fact_time("last_complete", saves.complete_ms * 1000000));
-	problems_set_period(problems, saves.attempt_ms, saves.attempt_ms);
 }
 
 int archive_write_prometheus(struct archive *archive, struct buf *out)

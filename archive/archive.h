@@ -1,16 +1,18 @@
 /*
  * Complete backups of pins and content: the interface of the layer for the front ends and daemon/.
- * It runs one job at a time (job.h), each on a thread of its own, and remembers the last save.
+ * It runs one job at a time (job.h), each on a thread of its own, starts the daily backups
+ * (daily_plan.h), and remembers the last save.
  *
  * The life cycle has these steps, which run on the loop's thread:
  *   1. archive_new, after cluster_new.
- *   2. archive_drain, until it returns true, before cluster_close.
- *   3. archive_free, when the loop has ended.
+ *   2. archive_tick, at each tick of the peer.
+ *   3. archive_drain, until it returns true, before cluster_close.
+ *   4. archive_free, when the loop has ended.
  *
  * Invariants:
- * - At most one worker exists, and none uses the peer after archive_drain has returned true.
+ * - No worker uses the peer after archive_drain has returned true.
  * - Each request gets exactly one answer, even if the archive's disk hangs for good.
- * - The path of an archive is the owner's secret. Only the job and the answer contain it.
+ * - The path of an archive is the owner's secret. Neither a problem, the log nor the audit has it.
  */
 #pragma once
 
@@ -21,10 +23,16 @@
 struct archive;
 struct content;
 
+struct archive_options {
+	struct cluster *cluster;
+	char *const *daily_paths; /* the setting fuse.daily_archives, which is copied */
+	size_t n_daily_paths;
+};
+
 /* Asks for one run of a command. The caller owns it, and keeps it until @done is called. */
 struct archive_request {
 	enum archive_command command;
-	struct path line; /* the path that the user has written */
+	struct path line; /* the path that the user has written; for ARCHIVE_DAILY also "off" */
 	struct cluster_who who;
 	const char *mount_point; /* the absolute path of this peer's mount, or NULL */
 	struct content *content; /* the tree of files/, or NULL */
@@ -37,6 +45,8 @@ struct archive_request {
 	/* private */
 	struct archive *archive;
 	struct mbox_msg msg;
+	bool is_daily;       /* It is a step of a daily run. */
+	const char *tickets; /* see struct archive_job_options */
 };
 
 /* The running or last job. */
@@ -58,8 +68,13 @@ struct archive_saves {
 
 /* ---- the loop's thread ---- */
 
-/* Creates the layer, and reads the record of the last save. Returns 0 or -ENOMEM. */
-int archive_new(struct cluster *cluster, struct archive **ret, struct err *e);
+/* Creates the layer, and reads the record of the last save and the daily paths. Returns 0, -EINVAL
+ * for a wrong setting, or another -errno. */
+int archive_new(const struct archive_options *options, struct archive **ret, struct err *e);
+
+/* Begins a daily backup if one is due. The last two arguments are as in struct archive_request, and
+ * must stay valid until archive_drain has returned true. */
+void archive_tick(struct archive *archive, struct content *content, const char *mount_point);
 
 /* Cancels the job, and refuses further ones. Returns true once the worker has ended, or was
  * abandoned in a call to the archive's disk. Call it repeatedly while the loop runs. */
@@ -84,7 +99,16 @@ struct archive_latest archive_latest(struct archive *archive);
 /* Returns the facts about the last saves. */
 struct archive_saves archive_saves(struct archive *archive);
 
-/* Reports the last save if it has failed or is incomplete. */
+/* Returns the number of archives that get daily backups. */
+size_t archive_daily_count(struct archive *archive);
+
+/* Gives the path of the daily archive @n, counted from 0. Returns 0 or -ENOENT. */
+int archive_daily_path(struct archive *archive, size_t n, struct path *ret);
+
+/* Appends the text of `archive/daily`. Returns 0 or -ENOMEM. */
+int archive_daily_render(struct archive *archive, struct buf *out);
+
+/* Reports the backups that have failed, are damaged, or are late. */
 void archive_problems(struct archive *archive, struct problems *problems);
 
 /* Appends the metrics of the last saves in the text format of Prometheus. Returns 0 or -errno. */

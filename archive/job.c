@@ -37,8 +37,9 @@ static const char *const counter_keys[ARCHIVE_COUNTER_NR] = {
 const char *archive_command_name(enum archive_command command)
 {
 	static const char *const names[ARCHIVE_COMMAND_NR] = {
-		[ARCHIVE_SAVE] = "save", [ARCHIVE_RESTORE] = "restore", [ARCHIVE_CHECK] = "check",
-		[ARCHIVE_HEAL] = "heal", [ARCHIVE_PRUNE] = "prune",
+		[ARCHIVE_SAVE] = "save",  [ARCHIVE_RESTORE] = "restore", [ARCHIVE_CHECK] = "check",
+		[ARCHIVE_HEAL] = "heal",  [ARCHIVE_PRUNE] = "prune",     [ARCHIVE_DAILY] = "daily",
+		[ARCHIVE_LOOK] = "daily",
 	};
 
 	return names[command];
@@ -74,6 +75,7 @@ int archive_job_new(const struct archive_job_options *opt, struct archive_job **
 	snprintf(job->mount_point.s, sizeof(job->mount_point.s), "%s",
 		 opt->mount_point ? opt->mount_point : "");
 	snprintf(job->spool_folder.s, sizeof(job->spool_folder.s), "%s", opt->spool_folder);
+	snprintf(job->tickets, sizeof(job->tickets), "%s", opt->tickets ? opt->tickets : "");
 	job->refs = 1;
 	job->state = ARCHIVE_RUNNING;
 	job->started_ns = clock_now_ns();
@@ -193,6 +195,11 @@ void archive_job_leave_disk(struct archive_job *job)
 			pause();
 	archive_job_touch(job);
 	errno = error;
+}
+
+bool archive_job_waits_for_disk(const struct archive_job *job)
+{
+	return job->place == WORKER_IN_DISK;
 }
 
 bool archive_job_abandon(struct archive_job *job)
@@ -347,6 +354,11 @@ uint64_t archive_job_broken(struct archive_job *job)
 	n = job->n_broken;
 	pthread_mutex_unlock(&job->lock);
 	return n;
+}
+
+const char *archive_job_first_missing(const struct archive_job *job)
+{
+	return job->first_missing;
 }
 
 enum archive_state archive_job_state(struct archive_job *job, struct err *e)

@@ -29,6 +29,8 @@ enum archive_command {
 	ARCHIVE_CHECK,
 	ARCHIVE_HEAL,
 	ARCHIVE_PRUNE,
+	ARCHIVE_DAILY, /* It prepares a folder for daily backups. */
+	ARCHIVE_LOOK,  /* It tells a daily run whether its archive is there, and writes no data. */
 	ARCHIVE_COMMAND_NR
 };
 
@@ -55,11 +57,31 @@ enum archive_counter {
 	ARCHIVE_COUNTER_NR
 };
 
+/* What a check or a prune has learned about the bytes in an archive. */
+enum archive_health {
+	ARCHIVE_UNJUDGED, /* The command has seen no damage, but not the whole archive either. */
+	ARCHIVE_SOUND,
+	ARCHIVE_DAMAGED,
+};
+
+/* What a command has found out about its archive, and the result does not show. */
+struct archive_findings {
+	uint64_t folder_key; /* It stands for the folder's path without links, or is 0. */
+	enum archive_health health;
+	/* The other fields are set only in a daily run. */
+	bool is_absent; /* The command has failed, and packs/ is not there. */
+	bool is_check_due;
+	bool has_counted;             /* The two numbers are valid. */
+	uint64_t n_snapshots, n_kept; /* all snapshots, and those without a ticket */
+};
+
 struct archive_job_options {
 	enum archive_command command;
 	const char *line;         /* the path that the user has written, without its line ending */
 	const char *mount_point;  /* the absolute path of this peer's mount, or NULL */
 	const char *spool_folder; /* a local folder for temporary files */
+	/* In a daily run, the name of this peer's folder of tickets (disk/tickets.h). Else NULL. */
+	const char *tickets;
 };
 
 struct archive_job {
@@ -68,6 +90,9 @@ struct archive_job {
 	struct path line, mount_point, spool_folder;
 	/* The snapshot of the command before this one, if that was a restore, or "". */
 	struct path restored_before;
+	char tickets[NAME_MAX + 1]; /* It is empty unless the job is a step of a daily run. */
+	/* The worker writes this. Others may read it once the job has ended. */
+	struct archive_findings findings;
 	/* It is set when the job is cancelled, and suits blocking_kubo_init. */
 	atomic_bool is_cancelled;
 
@@ -115,6 +140,9 @@ void archive_job_unref(struct archive_job *job);
 /* Asks the worker to end. If the job then fails, the first @reason is its error. */
 void archive_job_cancel(struct archive_job *job, const struct err *reason);
 
+/* Returns whether the worker is within a call to the archive's disk. */
+bool archive_job_waits_for_disk(const struct archive_job *job);
+
 /* Abandons the worker, and returns true, if it is within a call to the archive's disk. */
 bool archive_job_abandon(struct archive_job *job);
 
@@ -126,6 +154,10 @@ uint64_t archive_job_counter(const struct archive_job *job, enum archive_counter
 
 /* Returns the number of snapshots that the job has found to be broken. */
 uint64_t archive_job_broken(struct archive_job *job);
+
+/* Returns words for the first pin that lacks content, such as "the pin 'photos'", or an empty text.
+ * The job must have ended. */
+const char *archive_job_first_missing(const struct archive_job *job);
 
 /* Returns the state, and copies the error of a job that has ended with one to @e. */
 enum archive_state archive_job_state(struct archive_job *job, struct err *e);

@@ -6,7 +6,7 @@ archive_disk_lib = static_library('archive_disk',
   'disk/io.c', 'disk/pack_format.c', 'disk/block_table.c', 'disk/pack_window.c', 'disk/packs.c', 'disk/pack_writer.c', 'disk/proof.c',
   'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c', 'disk/older_pins.c',
   # The commands that need only those
-  'disk/survey.c', 'disk/check.c', 'disk/prune.c', 'disk/save.c',
+  'disk/survey.c', 'disk/tickets.c', 'disk/thinning.c', 'disk/check.c', 'disk/prune.c', 'disk/save.c',
   dependencies: [types_dep, jansson, threads], include_directories: root_inc)
 archive_disk_dep = declare_dependency(link_with: archive_disk_lib, dependencies: [types_dep, jansson, threads])
 
@@ -24,8 +24,8 @@ archive_lib = static_library('archive',
   # Restoring and healing
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
   'peer/refill.c', 'peer/delivery.c', 'peer/restore_report.c', 'peer/restore.c',
-  # The thread, and the record of the last save
-  'last_save.c', 'archive.c',
+  # What the peer remembers, the threads, and the interface
+  'last_save.c', 'daily_plan.c', 'runner.c', 'archive.c',
   dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
 archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc,
   dependencies: [archive_view_dep, archive_disk_dep, cluster_dep, content_dep])

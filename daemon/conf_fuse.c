@@ -28,6 +28,8 @@ static const struct conf_key keys[] = {
 	FIELD("commit_deadline", CONF_DURATION, 0, fs_config, commit_deadline_ms,
 	      .range = &deadline, .def = "\"30s\""),
 	FIELD("mount_options", CONF_STRINGS, CONF_ONE_OR_MANY, fs_config, mount_options),
+	FIELD("daily_archives", CONF_STRINGS, CONF_ONE_OR_MANY | CONF_OPTIONAL | CONF_SECRET,
+	      fs_config, daily_archives),
 	NO_MORE_KEYS,
 };
 

@@ -239,6 +239,7 @@ static void on_tick(uv_timer_t *timer)
 {
 	struct daemon *daemon = container_of(timer, struct daemon, tick.timer);
 	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
+	const char *mount_point = daemon->mountpoint.path;
 
 	/* An incomplete pinset must not replace the spare copy of the store, or the dump. */
 	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0) {
@@ -249,6 +250,8 @@ static void on_tick(uv_timer_t *timer)
 	}
 	kubo_watch_tick(daemon->kubo_watch);
 	fs_tick(daemon->fs);
+	archive_tick(daemon->archive, folders_content(daemon->folders),
+		     mount_point && fs_connection(mount_point) < 0 ? mount_point : NULL);
 	if (daemon->ticks++ % TICKS_OF_REST == 0) {
 		process_notify_status(daemon->fs, daemon->store);
 		process_return_memory();
@@ -440,7 +443,9 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 	r = build_folders(daemon, e);
 	if (r < 0)
 		return r;
-	r = archive_new(daemon->cluster, &daemon->archive, e);
+	r = archive_new(&(struct archive_options){ daemon->cluster, config->fs.daily_archives.v,
+						   config->fs.daily_archives.n },
+			&daemon->archive, e);
 	if (r < 0)
 		return r;
 	r = bootstrap_read(daemon->opt, daemon->config, &daemon->bootstrap, e);

@@ -80,6 +80,7 @@ enum fixed {
 	FIXED_ARCHIVE_CHECK,
 	FIXED_ARCHIVE_HEAL,
 	FIXED_ARCHIVE_PRUNE,
+	FIXED_ARCHIVE_DAILY,
 	FIXED_ARCHIVE_RESULT,
 	FIXED_ARCHIVE_DUMP,
 	FIXED_FILES_KEEP,
@@ -180,4 +181,5 @@ extern const struct node_ops ops_backups, ops_backup, ops_journal;
 extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,
     ops_files_copies, ops_files_keep, ops_files_conflicts;
 extern const struct node_ops ops_by_name, ops_name, ops_batch;
-extern const struct node_ops ops_archive, ops_archive_command, ops_archive_result, ops_archive_dump;
+extern const struct node_ops ops_archive, ops_archive_command, ops_archive_daily,
+    ops_archive_result, ops_archive_dump;

@@ -43,4 +43,8 @@ struct fs_config {
 		char **v;
 		size_t n;
 	} mount_options; /* options for libfuse, in addition to those of the command line */
+	struct {
+		char **v;
+		size_t n;
+	} daily_archives; /* a list like @mount_options, of paths that get daily backups */
 };

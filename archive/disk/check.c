@@ -7,6 +7,7 @@
 #include "archive/disk/proof.h"
 #include "archive/disk/snapshot.h"
 #include "archive/disk/survey.h"
+#include "archive/disk/tickets.h"
 
 #define DAMAGED_NAMES_MAX 100 /* the damaged files of one pack */
 
@@ -175,6 +176,11 @@ int archive_check_run(struct archive_job *job, struct err *e)
 
 		r = decides ? damage : r;
 	}
+	if (packs && r != -EINVAL)
+		archive_survey_judge(&check.folder, r == 0 && !check.folder.chosen[0]);
+	/* The daily prunes keep damage reported, so the packs need not be hashed each day. */
+	if (job->findings.health != ARCHIVE_UNJUDGED && (r == 0 || r == -EIO))
+		archive_tickets_set_checked(&check.folder, true);
 	if (r == 0)
 		r = archive_job_conclude(
 		    job, "the snapshot lacks content",

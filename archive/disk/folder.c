@@ -9,6 +9,7 @@
 
 #include "archive/disk/io.h"
 #include "archive/disk/place.h"
+#include "types/hash.h"
 #include "types/time_name.h"
 #include "util/array.h"
 #include "util/container.h"
@@ -17,6 +18,7 @@
 #define LOCK_FILE "lock"
 #define SNAPSHOT_SUFFIX ".car"
 #define INCOMPLETE_SUFFIX ".incomplete.car"
+#define KEY_HASH_BYTES 16 /* the shortest hash of BLAKE2b */
 #define TIME_LEN (sizeof("2026-12-24T09-30-00Z") - 1)
 
 /* What each command may do with the archive. */
@@ -24,11 +26,18 @@ static const struct {
 	bool writes;   /* It fails on a read-only archive. */
 	bool excludes; /* It changes files, so no other command may run. */
 	bool chooses;  /* Its path may name a snapshot. */
+	bool creates;  /* It makes an archive of an empty folder. */
+	bool skips_packs;
 } rules[ARCHIVE_COMMAND_NR] = {
-	[ARCHIVE_SAVE] = { .writes = true, .excludes = true },
+	[ARCHIVE_SAVE] = { .writes = true, .excludes = true, .creates = true },
 	[ARCHIVE_PRUNE] = { .writes = true, .excludes = true },
 	[ARCHIVE_CHECK] = { .excludes = true, .chooses = true },
 	[ARCHIVE_RESTORE] = { .chooses = true },
+	[ARCHIVE_DAILY] = { .writes = true,
+			    .excludes = true,
+			    .creates = true,
+			    .skips_packs = true },
+	[ARCHIVE_LOOK] = { .excludes = true, .skips_packs = true },
 };
 
 /* ---- the names of snapshots ---- */
@@ -58,11 +67,28 @@ static int compare_snapshots(const void *a, const void *b)
 	return strcmp(first, second);
 }
 
+bool archive_folder_has_snapshot(const struct archive_folder *folder, const char *name,
+				 size_t *ret_index)
+{
+	char *const *found = folder->n_snapshots == 0
+				 ? NULL
+				 : bsearch(&name, folder->snapshots, folder->n_snapshots,
+					   sizeof(char *), compare_snapshots);
+
+	if (found)
+		*ret_index = (size_t)(found - folder->snapshots);
+	return found != NULL;
+}
+
+bool archive_folder_is_complete(const char *name)
+{
+	return archive_folder_time_of(name) != 0 && !archive_io_has_suffix(name, INCOMPLETE_SUFFIX);
+}
+
 const char *archive_folder_newest_complete(const struct archive_folder *folder)
 {
 	for (size_t i = folder->n_snapshots; i-- > 0;)
-		if (archive_folder_time_of(folder->snapshots[i]) != 0 &&
-		    !archive_io_has_suffix(folder->snapshots[i], INCOMPLETE_SUFFIX))
+		if (archive_folder_is_complete(folder->snapshots[i]))
 			return folder->snapshots[i];
 	return NULL;
 }
@@ -161,8 +187,26 @@ static int check_empty(const struct archive_folder *folder, struct err *e)
 	return r;
 }
 
+/* A daily run creates no archive, since an empty folder is most likely a mount point. */
+static int find_packs(const struct archive_folder *folder, struct err *e)
+{
+	struct archive_job *job = folder->job;
+	const int r = ON_DISK_RETRYING(job, path_find(folder->path.s, PACKS_FOLDER));
+
+	if (r != 0)
+		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
+	if (rules[job->command].creates && !job->tickets[0])
+		return check_empty(folder, e);
+	return err_set(
+	    e, -ENOENT,
+	    "%.250s is no archive, since it lacks packs/; check the path, and that its disk "
+	    "is mounted",
+	    folder->path.s);
+}
+
 int archive_folder_find(struct archive_folder *folder, struct archive_job *job, struct err *e)
 {
+	uint8_t key[KEY_HASH_BYTES];
 	int r;
 
 	*folder = (struct archive_folder){ .job = job, .lock = -1 };
@@ -182,16 +226,16 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 		    e, -EINVAL, "%.250s is a file; give archive/%s the folder of an archive%s",
 		    path_in(folder->path.s, folder->chosen).s, archive_command_name(job->command),
 		    rules[job->command].chooses ? ", or a snapshot TIME.car in it" : "");
-	r = ON_DISK_RETRYING(job, path_find(folder->path.s, PACKS_FOLDER));
-	if (r != 0)
-		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
-	if (job->command == ARCHIVE_SAVE)
-		return check_empty(folder, e);
-	return err_set(
-	    e, -ENOENT,
-	    "%.250s is no archive, since it lacks packs/; check the path, and that its disk "
-	    "is mounted",
-	    folder->path.s);
+	hash_blake2b(key, sizeof(key), folder->path.s, strlen(folder->path.s));
+	memcpy(&job->findings.folder_key, key, sizeof(job->findings.folder_key));
+	return find_packs(folder, e);
+}
+
+bool archive_folder_is_absent(struct archive_job *job)
+{
+	const int r = ON_DISK(job, path_find(job->line.s, PACKS_FOLDER));
+
+	return r <= 0 && r != -EACCES && r != -EPERM;
 }
 
 static int is_file_of_archive(void *arg, int folder, const char *name)
@@ -263,13 +307,18 @@ int archive_folder_load(struct archive_folder *folder, struct err *e)
 	int r;
 
 	archive_job_step(folder->job, "reading the archive");
-	r = take_lock(folder, e);
+	/* Until the lock file is open, the disk can be unmounted. */
+	r = folder->job->tickets[0] ? find_packs(folder, e) : 0;
+	if (r == 0)
+		r = take_lock(folder, e);
 	if (r < 0)
 		return r;
 	r = list_snapshots(folder, e);
 	if (r == 0 && rules[folder->job->command].writes)
 		r = prepare_writing(folder, packs.s, e);
-	return r < 0 ? r : packs_open(folder->job, packs.s, &folder->packs, e);
+	if (r < 0 || rules[folder->job->command].skips_packs)
+		return r;
+	return packs_open(folder->job, packs.s, &folder->packs, e);
 }
 
 int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e)

@@ -22,16 +22,16 @@ struct archive_folder {
 	/* The names of all snapshots' files, in the order of archive_folder_time_of. */
 	char **snapshots;
 	size_t n_snapshots;
-	struct packs *packs;
+	struct packs *packs; /* NULL for ARCHIVE_DAILY and ARCHIVE_LOOK */
 
 	/* private */
 	struct buf names; /* the memory of @snapshots */
 	int lock;
 };
 
-/* Opens the archive of @job. A save creates packs/ in an empty folder. A save and a prune delete
- * the temporary files of earlier runs. Returns 0 or -errno; call archive_folder_close in both
- * cases. */
+/* Opens the archive of @job. A command that writes deletes the temporary files of earlier runs.
+ * It creates packs/ in an empty folder, unless it is a prune or a step of a daily run. Returns 0 or
+ * -errno; call archive_folder_close in both cases. */
 int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e);
 
 /* Does the first half of archive_folder_open, which checks the path and changes nothing. */
@@ -44,11 +44,22 @@ int archive_folder_load(struct archive_folder *folder, struct err *e);
  * and returns false if the folder cannot be read. */
 bool archive_folder_exists(const char *path);
 
+/* Returns whether the path of @job, which must not lead into the mount, has no packs/ or is on a
+ * disk that cannot be reached. */
+bool archive_folder_is_absent(struct archive_job *job);
+
 /* Releases the lock and the memory. */
 void archive_folder_close(struct archive_folder *folder);
 
 /* Returns the name of the newest snapshot whose name says that it is complete, or NULL. */
 const char *archive_folder_newest_complete(const struct archive_folder *folder);
+
+/* Returns whether the name of a snapshot has a time, and says that it is complete. */
+bool archive_folder_is_complete(const char *name);
+
+/* Returns whether folder->snapshots has @name, and gives its index. */
+bool archive_folder_has_snapshot(const struct archive_folder *folder, const char *name,
+				 size_t *ret_index);
 
 /* Returns the Unix time with which the name of a snapshot begins, or 0. */
 int64_t archive_folder_time_of(const char *name);

@@ -8,6 +8,8 @@
 #include "archive/disk/pack_writer.h"
 #include "archive/disk/packs_internal.h"
 #include "archive/disk/survey.h"
+#include "archive/disk/thinning.h"
+#include "archive/disk/tickets.h"
 
 #define UNUSED_PART 5 /* A pack is rewritten if at least a fifth of it is unused. */
 #define SMALL_BYTES ((uint64_t)1 << 20) /* Smaller packs are joined. */
@@ -274,6 +276,16 @@ static int rewrite_some(struct prune *prune, uint32_t *end, struct err *e)
 	return r;
 }
 
+/* Removes old snapshots, and then marks what the others reach. */
+static int thin(struct prune *prune, struct err *e)
+{
+	int r = refuse_new_damage(prune, e);
+
+	if (r == 0)
+		r = archive_thinning_run(&prune->folder, e);
+	return r < 0 ? r : archive_survey_run(&prune->folder, e);
+}
+
 static int run(struct prune *prune, struct err *e)
 {
 	int r;
@@ -287,7 +299,9 @@ static int run(struct prune *prune, struct err *e)
 	r = archive_survey_run(&prune->folder, e);
 	if (r < 0)
 		return err_wrap(e, r, "nothing was deleted");
-	r = choose_copies(prune, e);
+	r = prune->packs->job->tickets[0] ? thin(prune, e) : 0;
+	if (r == 0)
+		r = choose_copies(prune, e);
 	if (r < 0)
 		return r;
 	choose_rewrites(prune);
@@ -308,6 +322,11 @@ int archive_prune_run(struct archive_job *job, struct err *e)
 	prune.packs = prune.folder.packs;
 	if (r == 0)
 		r = run(&prune, e);
+	if (prune.packs && r != -EINVAL)
+		archive_survey_judge(&prune.folder, r == 0);
+	/* Only a check marks damaged packs, so that a save replaces them. */
+	if (prune.packs && prune.packs->n_found_bad > 0 && r != -EINVAL)
+		archive_tickets_set_checked(&prune.folder, false);
 	pack_writer_free(prune.writer);
 	packed_block_deinit(&prune.block);
 	free(prune.usages);

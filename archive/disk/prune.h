@@ -10,5 +10,5 @@
 #include "archive/job.h"
 
 /* Deletes the packs that no snapshot needs, and rewrites those that are damaged, small or partly
- * unused. Returns 0 or -errno. */
+ * unused. In a daily run, it first removes old snapshots (thinning.h). Returns 0 or -errno. */
 int archive_prune_run(struct archive_job *job, struct err *e);

@@ -6,6 +6,7 @@
 #include "archive/disk/proof.h"
 #include "archive/disk/snapshot.h"
 #include "archive/disk/snapshot_writer.h"
+#include "archive/disk/tickets.h"
 
 /* A save takes a new dump if an incomplete pin has left the pinset, and begins again if it finds
  * damage in the archive. It has at most this many rounds of each kind. */
@@ -340,7 +341,10 @@ static int run(struct archive_save *save, struct buf *file, struct err *e)
 	r = archive_folder_add_snapshot(
 	    &save->folder, save->time > newest_time ? save->time : newest_time + 1,
 	    count_wanted(save) == 0 && save->unstored.len == 0, file, e);
-	return r < 0 ? r : conclude(save, e);
+	if (r < 0)
+		return r;
+	archive_tickets_issue(&save->folder);
+	return conclude(save, e);
 }
 
 int archive_save_run(struct archive_job *job, const struct archive_source *source, struct err *e)

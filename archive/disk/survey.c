@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "archive/disk/packs_internal.h"
 #include "archive/disk/proof.h"
 #include "archive/disk/snapshot.h"
 
@@ -103,4 +104,14 @@ int archive_survey_run(struct archive_folder *folder, struct err *e)
 	    "still has, and so do the files from a copy of the archive; otherwise remove "
 	    "those snapshots, which gives up what only they have",
 	    n_broken, folder->n_snapshots, first);
+}
+
+void archive_survey_judge(struct archive_folder *folder, bool has_passed)
+{
+	struct archive_job *job = folder->job;
+
+	if (folder->packs->n_found_bad > 0 || archive_job_broken(job) > 0)
+		job->findings.health = ARCHIVE_DAMAGED;
+	else if (has_passed)
+		job->findings.health = ARCHIVE_SOUND;
 }

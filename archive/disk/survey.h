@@ -17,3 +17,7 @@ int archive_survey_report(struct archive_folder *folder, const struct pin *pin, 
  * snapshot is broken; each block that one of them reaches then has PACK_MARK_VISITED. Otherwise
  * returns -EIO with a message that names the broken ones, or another -errno. */
 int archive_survey_run(struct archive_folder *folder, struct err *e);
+
+/* Sets the health in the findings of the job, at the end of a check or a prune that has opened the
+ * packs. @has_passed says that the command has seen the whole archive, and has not failed. */
+void archive_survey_judge(struct archive_folder *folder, bool has_passed);

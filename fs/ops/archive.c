@@ -1,5 +1,5 @@
 /*
- * archive/: the commands save, restore, check, heal and prune, with their result and dump.
+ * archive/: the commands save, restore, check, heal, prune and daily, with their result and dump.
  *
  * The first write with text is the whole path, and returns the verdict. Unlike other commands,
  * these do not wait for a newline or for the close: shells ignore the error of a close, so a failed
@@ -27,7 +27,7 @@
 static const enum archive_command commands[FIXED_NR] = {
 	[FIXED_ARCHIVE_SAVE] = ARCHIVE_SAVE,   [FIXED_ARCHIVE_RESTORE] = ARCHIVE_RESTORE,
 	[FIXED_ARCHIVE_CHECK] = ARCHIVE_CHECK, [FIXED_ARCHIVE_HEAL] = ARCHIVE_HEAL,
-	[FIXED_ARCHIVE_PRUNE] = ARCHIVE_PRUNE,
+	[FIXED_ARCHIVE_PRUNE] = ARCHIVE_PRUNE, [FIXED_ARCHIVE_DAILY] = ARCHIVE_DAILY,
 };
 
 /* A write that waits for its verdict. Once it is posted, only the loop uses it. */
@@ -162,6 +162,33 @@ const struct node_ops ops_archive_command = {
 	.attr = fixed_attr,
 	.write = write_command,
 	.flush = flush_command,
+};
+
+/* ---- daily: a command that can also be read ---- */
+
+static int render_daily(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+{
+	return archive_daily_render(call->fs->opt.archive, out);
+}
+
+static int open_daily(struct call *call, uint64_t ino, struct handle *handle)
+{
+	return open_writes(handle->flags) ? 0 : text_open(call, ino, handle);
+}
+
+static int flush_daily(struct call *call, struct handle *handle)
+{
+	return open_writes(handle->flags) ? flush_command(call, handle) : 0;
+}
+
+const struct node_ops ops_archive_daily = {
+	.revised = true,
+	.render = render_daily,
+	.attr = text_attr,
+	.open = open_daily,
+	.read = text_read,
+	.write = write_command,
+	.flush = flush_daily,
 };
 
 /* ---- result ---- */

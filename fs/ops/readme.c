@@ -28,6 +28,8 @@ static const char readme[] =
     "The unlisted folder archive/ makes complete backups, of all pins with their content and "
     "versions:\n"
     "\n"
+    "  echo /mnt/usb/pinfs > archive/daily      makes a backup in that folder every day; cat shows "
+    "the state\n"
     "  echo /mnt/usb/pinfs > archive/save       adds a snapshot to that folder; progress: cat "
     "archive/result\n"
     "  echo /mnt/usb/pinfs > archive/restore    brings back what is lacking; also: check, heal, "

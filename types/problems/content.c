@@ -300,10 +300,52 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"last_complete}; the last complete one was at {last_complete}{end}",
 		{ { ". ",
 		    "{if lacks_pins}If the cluster has lost its pins, first bring them back with `echo "
-		    "FOLDER > archive/restore`. {end}Save again with `echo FOLDER > archive/save`; if "
-		    "that fails, archive/result says why" },
+		    "FOLDER > archive/restore`. {end}{unless daily}Save again with `echo FOLDER > "
+		    "archive/save`; if that fails, archive/result says why{end}{if daily}pinfs tries "
+		    "again each hour, and `cat archive/daily` says why this daily backup has failed{end}",
+		    .unless = "pins_missing" },
+		  { ". ",
+		    "Until a save is complete, daily backups remove no old snapshots, so their disk can "
+		    "fill up. Content is missing for {first_missing}, of {pins_missing} in all. "
+		    "\"missing\" in archive/result lists them, and status/missing, status/damaged and "
+		    "status/files have the causes. Start the machines that hold them, heal them with "
+		    "`echo FOLDER > archive/heal`, or remove those that you no longer need",
+		    .when = "pins_missing" },
 		  { ". ", "If you do not need that backup, end this report with: {command}",
 		    DISMISSES("save_failed") } },
+	},
+	[PROBLEM_DAILY_FAILED] = {
+		"daily_failed", SEVERITY_WARNING,
+		"{if refused}a path of the setting fuse.daily_archives was refused at {time} ({reason}), "
+		"so it gets no backups{end}{unless refused}the daily backup at {time} has failed in its "
+		"step \"{step}\" ({reason}){end}",
+		{ { ". ",
+		    "{if refused}The path must be absolute, and name an archive or an empty folder to "
+		    "which pinfs may write. {end}pinfs tries again each hour, and `cat archive/daily` has "
+		    "the whole error" } },
+	},
+	[PROBLEM_BACKUP_LATE] = {
+		"backup_late", SEVERITY_WARNING,
+		"there has been no complete backup for {days} days{if last_complete}; the last one was "
+		"at {last_complete}{end}",
+		{ { ". ",
+		    "{if daily}Connect and mount a disk of the daily backups; `cat archive/daily` says "
+		    "what each one waits for{end}{unless daily}Check the disk and the timer of your "
+		    "backups, or let pinfs make them with `echo FOLDER > archive/daily`{end}" },
+		  { ". ",
+		    "{if daily}To postpone this report by up to ten days, run{end}{unless daily}If you no "
+		    "longer make backups on this machine, end this report with{end}: {command}",
+		    DISMISSES("backup_late") } },
+	},
+	[PROBLEM_ARCHIVE_DAMAGED] = {
+		"archive_damaged", SEVERITY_ERROR,
+		"a check or a prune at {time} has found damage in the archive of a backup",
+		{ { ". ",
+		    "Save to that archive again, which replaces what the cluster still has. Then `echo "
+		    "FOLDER > archive/check` names the snapshots that stay broken, and ends this report "
+		    "if there are none. Until then, no space is freed in that archive" },
+		  { ". ", "If you no longer use that archive, end this report with: {command}",
+		    DISMISSES("archive_damaged") } },
 	},
 };
 /* clang-format on */

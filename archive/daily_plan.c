@@ -1,0 +1,437 @@
+#include "archive/daily_plan.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/rfc3339.h"
+
+/* ---- paths ---- */
+
+/* A shell completes the name of a folder with a slash. */
+static size_t length_of(const char *path)
+{
+	size_t n = strlen(path);
+
+	while (n > 1 && path[n - 1] == '/')
+		n--;
+	return n;
+}
+
+static bool is_same_path(const char *a, const char *b)
+{
+	return length_of(a) == length_of(b) && memcmp(a, b, length_of(a)) == 0;
+}
+
+static struct daily_disk *find_disk(struct daily_plan *plan, const char *path)
+{
+	for (size_t i = 0; i < plan->n_disks; i++)
+		if (is_same_path(plan->disks[i].path.s, path))
+			return &plan->disks[i];
+	return NULL;
+}
+
+static struct daily_disk *append_disk(struct daily_plan *plan, const char *path)
+{
+	struct daily_disk *disk = &plan->disks[plan->n_disks];
+
+	assert(plan->n_disks < ARRAY_LEN(plan->disks));
+	plan->n_disks++;
+	*disk = (struct daily_disk){ .standing = DAILY_NEW };
+	snprintf(disk->path.s, sizeof(disk->path.s), "%.*s", (int)length_of(path), path);
+	return disk;
+}
+
+static size_t count_written(const struct daily_plan *plan)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < plan->n_disks; i++)
+		n += !plan->disks[i].is_in_setting;
+	return n;
+}
+
+static int64_t get_number(const json_t *entry, const char *key)
+{
+	const json_int_t value = json_integer_value(json_object_get(entry, key));
+
+	return value >= 0 && value <= INT64_MAX / NS_PER_MS ? value : 0;
+}
+
+static void load_disk(struct daily_plan *plan, const json_t *entry, char *const *setting, size_t n)
+{
+	const char *path = json_string_value(json_object_get(entry, "path"));
+	struct daily_disk *disk;
+	bool is_in_setting = false;
+
+	if (!path || strlen(path) >= PATH_MAX || find_disk(plan, path))
+		return;
+	for (size_t i = 0; i < n; i++)
+		is_in_setting |= is_same_path(setting[i], path);
+	if (!is_in_setting && (json_is_true(json_object_get(entry, "in_setting")) ||
+			       count_written(plan) == DAILY_PATHS_MAX))
+		return;
+	disk = append_disk(plan, path);
+	disk->is_in_setting = is_in_setting;
+	disk->standing = json_is_true(json_object_get(entry, "off")) ? DAILY_OFF : DAILY_ON;
+	disk->added_ms = get_number(entry, "added_ms");
+	disk->complete_ms = get_number(entry, "complete_ms");
+	disk->saved_day = get_number(entry, "saved_day");
+	disk->finished_day = get_number(entry, "finished_day");
+	disk->is_incomplete = json_is_true(json_object_get(entry, "incomplete"));
+	disk->has_counted = json_is_true(json_object_get(entry, "counted"));
+	disk->n_snapshots = (uint64_t)get_number(entry, "snapshots");
+	disk->n_kept = (uint64_t)get_number(entry, "kept");
+	disk->folder_key = (uint64_t)json_integer_value(json_object_get(entry, "folder"));
+}
+
+int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *setting, size_t n,
+		    struct err *e)
+{
+	json_t *entry;
+	size_t i;
+
+	if (n > DAILY_PATHS_MAX)
+		return err_set(e, -EINVAL,
+			       "fuse.daily_archives has %zu paths; give at most %d of them", n,
+			       DAILY_PATHS_MAX);
+	json_array_foreach (json_object_get(stored, "archives"), i, entry)
+		load_disk(plan, entry, setting, n);
+	for (i = 0; i < n; i++) {
+		if (strlen(setting[i]) >= PATH_MAX)
+			return err_set(
+			    e, -EINVAL,
+			    "a path in fuse.daily_archives has more than %d bytes; use a "
+			    "shorter one",
+			    PATH_MAX - 1);
+		if (setting[i][0] && !find_disk(plan, setting[i]))
+			append_disk(plan, setting[i])->is_in_setting = true;
+	}
+	return 0;
+}
+
+static json_t *disk_to_json(const struct daily_disk *disk)
+{
+	return json_pack("{sssbsbsIsIsIsIsbsbsIsIsI}", "path", disk->path.s, "in_setting",
+			 disk->is_in_setting, "off", disk->standing == DAILY_OFF, "added_ms",
+			 (json_int_t)disk->added_ms, "complete_ms", (json_int_t)disk->complete_ms,
+			 "saved_day", (json_int_t)disk->saved_day, "finished_day",
+			 (json_int_t)disk->finished_day, "incomplete", disk->is_incomplete,
+			 "counted", disk->has_counted, "snapshots", (json_int_t)disk->n_snapshots,
+			 "kept", (json_int_t)disk->n_kept, "folder", (json_int_t)disk->folder_key);
+}
+
+json_t *daily_plan_to_json(const struct daily_plan *plan)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < plan->n_disks; i++) {
+		if (plan->disks[i].standing != DAILY_NEW &&
+		    json_array_append_new(list, disk_to_json(&plan->disks[i])) < 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return json_pack("{so}", "archives", list);
+}
+
+/* Forgets all runs, since another disk can now be at that path. */
+static void reset(struct daily_disk *disk, enum daily_standing standing, int64_t now_ms)
+{
+	*disk =
+	    (struct daily_disk){ .path = disk->path,
+				 .standing = standing,
+				 .is_in_setting = disk->is_in_setting,
+				 .added_ms = disk->standing == DAILY_ON ? disk->added_ms : now_ms };
+}
+
+int daily_plan_add(struct daily_plan *plan, const char *path, int64_t now_ms, struct err *e)
+{
+	struct daily_disk *disk = find_disk(plan, path);
+
+	assert(!plan->run.exists);
+	if (!disk && count_written(plan) == DAILY_PATHS_MAX)
+		return err_set(
+		    e, -E2BIG,
+		    "daily backups already go to %d paths, which is the limit; write off "
+		    "to archive/daily, and then the paths that you still use",
+		    DAILY_PATHS_MAX);
+	reset(disk ? disk : append_disk(plan, path), DAILY_ON, now_ms);
+	plan->rest = (struct daily_rest){ 0 };
+	return 0;
+}
+
+void daily_plan_turn_off(struct daily_plan *plan, struct last_save *record)
+{
+	size_t n_left = 0;
+
+	for (size_t i = 0; i < plan->n_disks; i++) {
+		struct daily_disk *disk = &plan->disks[i];
+
+		last_save_note_health(record, disk->folder_key, ARCHIVE_SOUND, 0);
+		reset(disk, DAILY_OFF, 0);
+		if (disk->is_in_setting)
+			memmove(&plan->disks[n_left++], disk, sizeof(*disk));
+	}
+	plan->n_disks = n_left;
+	plan->run.exists = false;
+	last_save_forget_daily(record);
+}
+
+const char *daily_plan_path(const struct daily_plan *plan, size_t index)
+{
+	for (size_t i = 0; i < plan->n_disks; i++)
+		if (plan->disks[i].standing == DAILY_ON && index-- == 0)
+			return plan->disks[i].path.s;
+	return NULL;
+}
+
+/* ---- runs ---- */
+
+static struct daily_rest rest_for(int64_t duration_ms, int64_t now_ms)
+{
+	return (struct daily_rest){ now_ms, now_ms + duration_ms };
+}
+
+/* A small correction of the clock does not end a rest. */
+static bool is_resting(struct daily_rest rest, int64_t now_ms)
+{
+	return now_ms >= rest.from_ms - DAILY_MINUTE_MS && now_ms < rest.until_ms;
+}
+
+void daily_plan_postpone(struct daily_plan *plan, int64_t now_ms)
+{
+	plan->rest = rest_for(DAILY_HOUR_MS, now_ms);
+}
+
+/* Returns the index of the disk that is due, or the number of disks. The one whose last step lies
+ * furthest back comes first, so that a slow disk cannot keep the others waiting for good. */
+static size_t find_due(const struct daily_plan *plan, int64_t now_ms)
+{
+	size_t best = plan->n_disks;
+
+	if (plan->run.exists || is_resting(plan->rest, now_ms))
+		return best;
+	for (size_t i = 0; i < plan->n_disks; i++) {
+		const struct daily_disk *disk = &plan->disks[i];
+
+		if (disk->standing != DAILY_OFF && disk->finished_day != last_save_day(now_ms) &&
+		    !is_resting(disk->rest, now_ms) &&
+		    (best == plan->n_disks || disk->rest.from_ms < plan->disks[best].rest.from_ms))
+			best = i;
+	}
+	return best;
+}
+
+bool daily_plan_is_due(const struct daily_plan *plan, int64_t now_ms)
+{
+	return find_due(plan, now_ms) < plan->n_disks;
+}
+
+void daily_plan_begin(struct daily_plan *plan, int64_t now_ms)
+{
+	const size_t index = find_due(plan, now_ms);
+
+	if (index < plan->n_disks)
+		plan->run = (struct daily_run){ .exists = true,
+						.disk = index,
+						.step = plan->disks[index].standing == DAILY_NEW
+							    ? ARCHIVE_DAILY
+							    : ARCHIVE_LOOK,
+						.day = last_save_day(now_ms) };
+}
+
+const char *daily_plan_step(const struct daily_plan *plan, enum archive_command *ret)
+{
+	if (!plan->run.exists)
+		return NULL;
+	*ret = plan->run.step;
+	return plan->disks[plan->run.disk].path.s;
+}
+
+/* Returns the step after one that has passed, or ARCHIVE_COMMAND_NR at the end of the run. */
+static enum archive_command next_step(const struct daily_run *run, const struct daily_disk *disk)
+{
+	switch (run->step) {
+	case ARCHIVE_DAILY:
+		return ARCHIVE_LOOK;
+	case ARCHIVE_LOOK:
+	case ARCHIVE_SAVE:
+		if (disk->saved_day != run->day)
+			return ARCHIVE_SAVE;
+		return run->is_check_due ? ARCHIVE_CHECK : ARCHIVE_PRUNE;
+	case ARCHIVE_CHECK:
+		return ARCHIVE_PRUNE;
+	default:
+		return ARCHIVE_COMMAND_NR;
+	}
+}
+
+/* Records what a step that has done its work has found out and changed. */
+static void note_work(struct daily_run *run, struct daily_disk *disk,
+		      const struct daily_report *report, int64_t now_ms)
+{
+	const struct archive_findings *findings = &report->findings;
+
+	if (run->step == ARCHIVE_DAILY)
+		reset(disk, DAILY_ON, now_ms);
+	if (run->step == ARCHIVE_LOOK)
+		run->is_check_due = findings->is_check_due;
+	if (run->step == ARCHIVE_SAVE) {
+		disk->saved_day = run->day;
+		disk->n_snapshots++;
+		disk->is_incomplete = report->outcome == DAILY_INCOMPLETE;
+		if (!disk->is_incomplete)
+			disk->complete_ms = report->began_ms;
+	}
+	if (findings->has_counted) {
+		disk->has_counted = true;
+		disk->n_snapshots = findings->n_snapshots;
+		disk->n_kept = findings->n_kept;
+	}
+	disk->folder_key = findings->folder_key;
+	if (run->step == disk->failed_step)
+		disk->failure.code = 0;
+}
+
+bool daily_plan_end_step(struct daily_plan *plan, const struct daily_report *report, int64_t now_ms)
+{
+	struct daily_run *run = &plan->run;
+	struct daily_disk *disk = &plan->disks[run->disk];
+	const bool has_only_looked = run->step == ARCHIVE_LOOK;
+
+	assert(run->exists);
+	assert(report->outcome != DAILY_INCOMPLETE || run->step == ARCHIVE_SAVE);
+	disk->outcome = report->outcome;
+	switch (report->outcome) {
+	case DAILY_CANCELLED:
+		run->exists = false;
+		return false;
+	case DAILY_ABSENT:
+	case DAILY_DEFERRED:
+		disk->rest = rest_for(DAILY_MINUTE_MS, now_ms);
+		run->exists = false;
+		return false;
+	case DAILY_FAILED:
+		assert(report->error->code < 0);
+		disk->failure = *report->error;
+		disk->failed_step = run->step;
+		disk->failed_ms = report->began_ms;
+		disk->rest = rest_for(DAILY_HOUR_MS, now_ms);
+		run->exists = false;
+		return false;
+	case DAILY_PASSED:
+	case DAILY_INCOMPLETE:
+	case DAILY_DAMAGED:
+		break;
+	}
+	note_work(run, disk, report, now_ms);
+	disk->rest = rest_for(0, now_ms);
+	run->step = report->outcome == DAILY_PASSED ? next_step(run, disk) : ARCHIVE_COMMAND_NR;
+	if (run->step == ARCHIVE_COMMAND_NR) {
+		disk->finished_day = run->day;
+		disk->failure.code = 0;
+		run->exists = false;
+	}
+	return !has_only_looked;
+}
+
+/* ---- reports ---- */
+
+static const char *describe_step(enum archive_command step)
+{
+	switch (step) {
+	case ARCHIVE_SAVE:
+		return "saving; archive/result shows the progress";
+	case ARCHIVE_CHECK:
+		return "checking; archive/result shows the progress";
+	case ARCHIVE_PRUNE:
+		return "removing old snapshots; archive/result shows the progress";
+	default:
+		return "looking for the disk";
+	}
+}
+
+static const char *describe_state(const struct daily_plan *plan, const struct daily_disk *disk,
+				  int64_t now_ms)
+{
+	if (plan->run.exists && disk == &plan->disks[plan->run.disk])
+		return describe_step(plan->run.step);
+	if (disk->finished_day == last_save_day(now_ms))
+		return disk->is_incomplete ? "done for today, but the snapshot is incomplete"
+					   : "done for today";
+	if (is_resting(plan->rest, now_ms))
+		return "waiting until an hour after your last command in archive/";
+	if (!is_resting(disk->rest, now_ms) || disk->outcome == DAILY_PASSED)
+		return "due; it begins when this peer has pins, has caught up, and runs no other "
+		       "backup";
+	if (disk->outcome == DAILY_ABSENT)
+		return "waiting for the disk; if a new one is there, write this path once more";
+	if (disk->outcome == DAILY_DEFERRED)
+		return "waiting, since the archive is in use or its disk does not answer";
+	return "waiting to try again within an hour";
+}
+
+static int render_disk(const struct daily_plan *plan, const struct daily_disk *disk,
+		       const struct last_save *record, int64_t now_ms, struct buf *out)
+{
+	char time[RFC3339_LEN + 1] = "none";
+	int r;
+
+	if (disk->complete_ms > 0)
+		rfc3339_format(disk->complete_ms / 1000, time);
+	r = buf_printf(out, "%s\n  state: %s\n  last complete backup: %s\n", disk->path.s,
+		       describe_state(plan, disk, now_ms), time);
+	if (r == 0 && disk->has_counted)
+		r = buf_printf(
+		    out, "  snapshots: %" PRIu64 "\n  kept until you remove them: %" PRIu64 "\n",
+		    disk->n_snapshots, disk->n_kept);
+	if (r == 0 && disk->failure.code < 0)
+		r = buf_printf(out, "  error: %s\n", disk->failure.msg);
+	if (r == 0 && last_save_is_damaged(record, disk->folder_key))
+		r = buf_str(out, "  damaged: write this path to archive/check, which says what is "
+				 "lost and what helps\n");
+	return r;
+}
+
+int daily_plan_render(const struct daily_plan *plan, const struct last_save *record, int64_t now_ms,
+		      struct buf *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < plan->n_disks; i++)
+		if (plan->disks[i].standing != DAILY_OFF)
+			r = render_disk(plan, &plan->disks[i], record, now_ms, out);
+	return r;
+}
+
+void daily_plan_problems(const struct daily_plan *plan, const struct last_save *record,
+			 int64_t now_ms, const struct dismissals *dismissals,
+			 struct problems *problems)
+{
+	int64_t since_ms = 0;
+
+	for (size_t i = 0; i < plan->n_disks; i++) {
+		const struct daily_disk *disk = &plan->disks[i];
+		const bool is_last_save = disk->failed_step == ARCHIVE_SAVE &&
+					  disk->failed_ms == record->saves.attempt_ms;
+
+		if (disk->standing == DAILY_ON && (since_ms == 0 || disk->added_ms < since_ms))
+			since_ms = disk->added_ms;
+		if (disk->failure.code < 0 && !is_last_save)
+			problems_add(
+			    problems, PROBLEM_DAILY_FAILED,
+			    fact_time("time", disk->failed_ms * NS_PER_MS),
+			    fact_text("step", disk->failed_step == ARCHIVE_DAILY ||
+						      disk->failed_step == ARCHIVE_LOOK
+						  ? "open"
+						  : archive_command_name(disk->failed_step)),
+			    fact_text("reason", strerror(-disk->failure.code)),
+			    fact_flag("refused", disk->standing == DAILY_NEW));
+	}
+	last_save_problems(record, since_ms, now_ms, dismissals, problems);
+}

@@ -1,0 +1,271 @@
+#include "archive/disk/thinning.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "archive/disk/io.h"
+#include "archive/disk/packs_internal.h"
+#include "archive/disk/proof.h"
+#include "archive/disk/snapshot.h"
+#include "archive/disk/tickets.h"
+#include "types/version_info.h"
+
+#define LOG_AREA "archive"
+#include "util/log.h"
+
+#define NONE SIZE_MAX /* in place of the index of a snapshot */
+#define DAY_S 86400
+#define LOSS_PART 10 /* It is a mass loss if more than a tenth of the bytes vanish. */
+#define ALL_MARKS 0xff
+
+/* The marks of the blocks that the present pins of three snapshots reach. */
+enum {
+	IN_BEFORE = PACK_MARK_COMMAND,
+	IN_OLD = PACK_MARK_COMMAND << 1,
+	IN_NEW = PACK_MARK_COMMAND << 2,
+};
+
+struct thinning {
+	struct archive_folder *folder;
+	enum ticket *tickets; /* one for each of folder->snapshots */
+};
+
+static bool is_complete(const struct thinning *thinning, size_t index)
+{
+	return archive_folder_is_complete(thinning->folder->snapshots[index]);
+}
+
+/* Returns the complete snapshot before @index, which has a ticket if @needs_ticket, or NONE. */
+static size_t find_previous(const struct thinning *thinning, size_t index, bool needs_ticket)
+{
+	while (index-- > 0)
+		if (is_complete(thinning, index) &&
+		    (!needs_ticket || thinning->tickets[index] != TICKET_NONE))
+			return index;
+	return NONE;
+}
+
+/* ---- mass losses ---- */
+
+/* Earlier versions do not count, since they hide a loss until they expire. */
+static int visit_present(void *packs, struct pin *pin, const char *line, size_t n, struct err *e)
+{
+	struct cid root;
+	const int r = !version_pin_is_earlier(pin) && archive_pin_root(pin, &root)
+			  ? proof_tree(packs, &root, PROOF_QUICK, e)
+			  : 1;
+
+	return r < 0 ? r : r == 0;
+}
+
+/* Gives @mark to the blocks of the present pins of a snapshot. Returns 0, 1 if some of them are
+ * unknown, or -errno. */
+static int mark_present(struct archive_folder *folder, size_t index, unsigned mark, struct err *e)
+{
+	struct archive_snapshot snapshot;
+	struct block_row *row;
+	int r = archive_snapshot_open(&snapshot, folder, folder->snapshots[index], e);
+
+	if (r == 0)
+		r = archive_snapshot_read_dump(&snapshot, e);
+	if (r == 0)
+		r = snapshot.lacks_pins ? 1
+					: archive_dump_each(folder->job, &snapshot.dump,
+							    visit_present, folder->packs, e);
+	archive_snapshot_close(&snapshot);
+	for (size_t i = 0; (row = block_table_at(&folder->packs->table, i)); i++)
+		if (row->marks & PACK_MARK_VISITED)
+			row->marks |= (uint8_t)mark;
+	packs_unmark_all(folder->packs, PACK_MARK_VISITED | PACK_MARK_PROVEN);
+	return r;
+}
+
+/* Content that is replaced as it was the time before, such as a database, is not lost. */
+static bool marks_show_loss(const struct packs *packs)
+{
+	uint64_t size = 0, lost = 0, lost_before = 0, added = 0;
+	const struct block_row *row;
+
+	for (size_t i = 0; (row = block_table_at(&packs->table, i)); i++) {
+		const bool is_old = row->marks & IN_OLD, is_new = row->marks & IN_NEW;
+
+		size += is_old ? row->size : 0;
+		lost += is_old && !is_new ? row->size : 0;
+		added += is_new && !is_old ? row->size : 0;
+		lost_before += row->marks & IN_BEFORE && !is_old ? row->size : 0;
+	}
+	return lost > size / LOSS_PART + (lost_before < added ? lost_before : added);
+}
+
+/* Returns 1 if much of the snapshot @old is missing in @new, or if that is unknown. Otherwise
+ * returns 0, or -errno. */
+static int find_loss(const struct thinning *thinning, size_t old, size_t new, struct err *e)
+{
+	struct archive_folder *folder = thinning->folder;
+	const size_t before = find_previous(thinning, old, false);
+	int r;
+
+	packs_unmark_all(folder->packs, ALL_MARKS);
+	r = mark_present(folder, old, IN_OLD, e);
+	if (r == 0)
+		r = mark_present(folder, new, IN_NEW, e);
+	if (r != 0 || !marks_show_loss(folder->packs))
+		return r;
+	/* Only now can the third snapshot change the answer, which spares most days its cost. */
+	r = before == NONE ? 1 : mark_present(folder, before, IN_BEFORE, e);
+	return r != 0 ? r : marks_show_loss(folder->packs);
+}
+
+/* Compares the snapshot @new with the one before it. If the command is interrupted, the ticket is
+ * still new, so the next prune repeats that. */
+static int settle(struct thinning *thinning, size_t new, struct err *e)
+{
+	struct archive_folder *folder = thinning->folder;
+	const size_t old = is_complete(thinning, new) ? find_previous(thinning, new, true) : NONE;
+	int r = old == NONE ? 0 : find_loss(thinning, old, new, e);
+
+	if (r > 0) {
+		assert(thinning->tickets[old] == TICKET_SETTLED);
+		log_info("keeping the snapshot %s until you remove it, since the next one lacks "
+			 "much of its content",
+			 folder->snapshots[old]);
+		thinning->tickets[old] = TICKET_NONE;
+		folder->job->findings.n_kept++;
+		r = archive_tickets_withdraw(folder, folder->snapshots[old], e);
+	}
+	thinning->tickets[new] = TICKET_SETTLED;
+	return r < 0 ? r : archive_tickets_settle(folder, folder->snapshots[new], e);
+}
+
+/* ---- retention ---- */
+
+/* A day and a month in UTC, as numbers that differ from those of all others. */
+struct date {
+	int64_t day, month;
+};
+
+/* After a save with a date in the future, all later names continue from that one (save.c). The
+ * snapshot itself has the time of the clock. */
+static int find_date(struct archive_folder *folder, size_t index, struct date *ret, struct err *e)
+{
+	struct archive_snapshot snapshot;
+	const int r = archive_snapshot_open(&snapshot, folder, folder->snapshots[index], e);
+	time_t time = archive_folder_time_of(folder->snapshots[index]);
+	struct tm utc = { 0 };
+
+	archive_snapshot_close(&snapshot);
+	if (r < 0)
+		return r;
+	if (snapshot.time < time)
+		time = snapshot.time;
+	gmtime_r(&time, &utc);
+	*ret = (struct date){ time / DAY_S, (int64_t)utc.tm_year * 12 + utc.tm_mon };
+	return 0;
+}
+
+/* Returns the place of @value among the *@n different @values. It adds a new one, or returns @max
+ * if there is no room. So a clock that often has the same wrong date costs only one place. */
+static size_t place_of(int64_t value, int64_t *values, size_t *n, size_t max)
+{
+	size_t place = 0;
+
+	while (place < *n && values[place] != value)
+		place++;
+	if (place == *n && place < max)
+		values[(*n)++] = value;
+	return place;
+}
+
+/* Takes the ticket, in memory, from each snapshot that stays. It goes from the newest complete
+ * snapshot of this peer, @index, to the oldest one. */
+static int spare_recent(struct thinning *thinning, size_t index, struct err *e)
+{
+	int64_t days[THINNING_DAYS], months[THINNING_MONTHS];
+	size_t firsts[THINNING_MONTHS], n_days = 0, n_months = 0;
+	size_t first_recent = 0; /* All snapshots from this one on stay, also incomplete ones. */
+
+	for (; index != NONE; index = find_previous(thinning, index, true)) {
+		struct date date;
+		size_t month;
+		const int r = find_date(thinning->folder, index, &date, e);
+
+		if (r < 0)
+			return r;
+		if (first_recent == 0 &&
+		    place_of(date.day, days, &n_days, THINNING_DAYS) == THINNING_DAYS)
+			first_recent = index + 1;
+		month = place_of(date.month, months, &n_months, THINNING_MONTHS);
+		if (month < THINNING_MONTHS)
+			firsts[month] = index;
+	}
+	for (size_t month = 0; month < n_months; month++)
+		thinning->tickets[firsts[month]] = TICKET_NONE;
+	for (size_t i = first_recent; i < thinning->folder->n_snapshots; i++)
+		thinning->tickets[i] = TICKET_NONE;
+	return 0;
+}
+
+/* A snapshot must not return after its packs have been pruned, so this syncs the folder. */
+static int remove_with_tickets(struct thinning *thinning, struct err *e)
+{
+	struct archive_folder *folder = thinning->folder;
+	size_t n_left = 0;
+
+	for (size_t i = 0; i < folder->n_snapshots; i++) {
+		struct path path;
+		int r;
+
+		if (thinning->tickets[i] == TICKET_NONE) {
+			folder->snapshots[n_left++] = folder->snapshots[i];
+			continue;
+		}
+		assert(thinning->tickets[i] == TICKET_SETTLED);
+		path = path_in(folder->path.s, folder->snapshots[i]);
+		r = ON_DISK_ERRNO(folder->job, unlink(path.s));
+		if (r < 0)
+			return archive_io_fail(e, r, "delete", path.s);
+		folder->job->findings.n_snapshots--;
+	}
+	assert(n_left > 0);
+	folder->n_snapshots = n_left;
+	return archive_io_sync_folder(folder->job, folder->path.s, e);
+}
+
+static int thin(struct thinning *thinning, struct err *e)
+{
+	struct archive_folder *folder = thinning->folder;
+	size_t newest = NONE;
+	int r;
+
+	for (size_t i = 0; i < folder->n_snapshots; i++) {
+		if (thinning->tickets[i] != TICKET_NONE)
+			newest = i;
+		r = thinning->tickets[i] == TICKET_NEW ? settle(thinning, i, e) : 0;
+		if (r < 0)
+			return r;
+	}
+	if (newest == NONE || !is_complete(thinning, newest))
+		return 0;
+	r = spare_recent(thinning, newest, e);
+	if (r == 0)
+		r = archive_job_check(folder->job, e);
+	return r < 0 ? r : remove_with_tickets(thinning, e);
+}
+
+int archive_thinning_run(struct archive_folder *folder, struct err *e)
+{
+	struct thinning thinning = { .folder = folder };
+	int r = archive_tickets_read(folder, &thinning.tickets, e);
+
+	if (r < 0)
+		return r;
+	archive_job_step(folder->job, "removing old snapshots");
+	r = thin(&thinning, e);
+	if (r == 0)
+		archive_tickets_drop_stale(folder);
+	packs_unmark_all(folder->packs, ALL_MARKS);
+	free(thinning.tickets);
+	return r;
+}

@@ -1,0 +1,27 @@
+/*
+ * Removes the old snapshots of daily backups. It keeps:
+ * - all snapshots of the last THINNING_DAYS days that have a complete one,
+ * - the first complete snapshot of each of the last THINNING_MONTHS months that have one,
+ * - each snapshot without a ticket of this peer (tickets.h).
+ *
+ * The last snapshot before a mass loss has its ticket withdrawn, and so stays until a user removes
+ * it. Days and months are counted, and never compared with the clock. So neither an absent disk nor
+ * a wrong date makes snapshots old.
+ *
+ * Invariants:
+ * - A snapshot is removed only when the next complete one of this peer has been compared with it.
+ * - Nothing is removed while the newest snapshot of this peer is incomplete.
+ *
+ * Only the worker of the job calls it.
+ */
+#pragma once
+
+#include "archive/disk/folder.h"
+
+#define THINNING_DAYS 30
+#define THINNING_MONTHS 12
+
+/* Thins the archive, whose survey (survey.h) has passed. The removals are durable when it returns,
+ * and folder->snapshots lacks those names. It clears the marks of all blocks. Returns 0 or -errno.
+ */
+int archive_thinning_run(struct archive_folder *folder, struct err *e);

@@ -1,0 +1,202 @@
+#include "archive/disk/tickets.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive/disk/io.h"
+#include "types/time_name.h"
+
+#define LOG_AREA "archive"
+#include "util/log.h"
+
+#define NEW_SUFFIX ".new"
+#define CHECKED_PREFIX "checked-"
+#define MONTH_LEN ((int)sizeof("2026-12") - 1)
+
+/* The name of a file in the folder of tickets. */
+struct mark {
+	char s[NAME_MAX + sizeof(NEW_SUFFIX)];
+};
+
+static struct path tickets_path(const struct archive_folder *folder)
+{
+	return path_in(folder->path.s, folder->job->tickets);
+}
+
+static struct mark new_ticket(const char *snapshot)
+{
+	struct mark mark;
+
+	snprintf(mark.s, sizeof(mark.s), "%s" NEW_SUFFIX, snapshot);
+	return mark;
+}
+
+static struct mark check_of_this_month(const struct archive_job *job)
+{
+	char time[TIME_NAME_MAX] = "";
+	struct mark mark;
+
+	time_name_format(job->started_ns / 1000000, time);
+	snprintf(mark.s, sizeof(mark.s), CHECKED_PREFIX "%.*s", MONTH_LEN, time);
+	return mark;
+}
+
+/* ---- reading ---- */
+
+static int list_marks(struct archive_folder *folder, struct buf *names, struct err *e)
+{
+	const int r = ON_DISK(folder->job, path_find(folder->path.s, folder->job->tickets));
+
+	if (r <= 0)
+		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
+	return archive_io_list(folder->job, tickets_path(folder).s, names, e);
+}
+
+/* Returns which kind of ticket the file @name is, and gives the index of its snapshot. */
+static enum ticket find_snapshot(const struct archive_folder *folder, const char *name,
+				 size_t *ret_index)
+{
+	const bool is_new = archive_io_has_suffix(name, NEW_SUFFIX);
+	struct mark snapshot;
+
+	snprintf(snapshot.s, sizeof(snapshot.s), "%.*s",
+		 (int)(strlen(name) - (is_new ? strlen(NEW_SUFFIX) : 0)), name);
+	if (archive_folder_time_of(snapshot.s) == 0 ||
+	    !archive_folder_has_snapshot(folder, snapshot.s, ret_index))
+		return TICKET_NONE;
+	return is_new ? TICKET_NEW : TICKET_SETTLED;
+}
+
+int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struct err *e)
+{
+	const struct mark checked = check_of_this_month(folder->job);
+	struct archive_findings *findings = &folder->job->findings;
+	struct buf names = BUF_INIT(0);
+	enum ticket *tickets = NULL;
+	int r = list_marks(folder, &names, e);
+
+	if (r < 0)
+		goto out;
+	tickets = calloc(folder->n_snapshots + 1, sizeof(*tickets));
+	if (!tickets) {
+		r = err_sys(e, -ENOMEM, "cannot read the archive");
+		goto out;
+	}
+	findings->is_check_due = findings->has_counted = true;
+	findings->n_snapshots = findings->n_kept = folder->n_snapshots;
+	buf_each_text (name, &names) {
+		size_t index;
+		const enum ticket ticket = find_snapshot(folder, name, &index);
+
+		findings->is_check_due &= strcmp(name, checked.s) != 0;
+		if (ticket == TICKET_NONE)
+			continue;
+		findings->n_kept -= tickets[index] == TICKET_NONE;
+		/* A file system whose rename copies can leave both names. */
+		if (tickets[index] != TICKET_NEW)
+			tickets[index] = ticket;
+	}
+	*ret = tickets;
+out:
+	buf_deinit(&names);
+	return r;
+}
+
+int archive_tickets_look(struct archive_job *job, struct err *e)
+{
+	struct archive_folder folder;
+	enum ticket *tickets = NULL;
+	int r = archive_folder_open(&folder, job, e);
+
+	if (r == 0 && job->tickets[0])
+		r = archive_tickets_read(&folder, &tickets, e);
+	free(tickets);
+	archive_folder_close(&folder);
+	return r;
+}
+
+/* ---- writing ---- */
+
+static int create_mark(struct archive_folder *folder, const char *name)
+{
+	const int flags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+	const struct path tickets = tickets_path(folder);
+	int r = ON_DISK_ERRNO(folder->job, mkdir(tickets.s, 0700));
+
+	if (r < 0 && r != -EEXIST)
+		return r;
+	r = ON_DISK_ERRNO(folder->job, open(path_in(tickets.s, name).s, flags, 0600));
+	return r < 0 ? r : ON_DISK_ERRNO(folder->job, close(r));
+}
+
+static int remove_mark(struct archive_folder *folder, const char *name)
+{
+	return ON_DISK_ERRNO(folder->job, unlink(path_in(tickets_path(folder).s, name).s));
+}
+
+void archive_tickets_issue(struct archive_folder *folder)
+{
+	const char *name = strrchr(folder->job->snapshot.s, '/') + 1;
+	int r;
+
+	if (!folder->job->tickets[0])
+		return;
+	r = create_mark(folder, new_ticket(name).s);
+	if (r < 0)
+		log_warn("cannot mark the snapshot %s as a daily one: %s; it stays until you "
+			 "remove it",
+			 name, strerror(-r));
+}
+
+int archive_tickets_settle(struct archive_folder *folder, const char *name, struct err *e)
+{
+	const struct path tickets = tickets_path(folder);
+	const int r = ON_DISK_ERRNO(folder->job, rename(path_in(tickets.s, new_ticket(name).s).s,
+							path_in(tickets.s, name).s));
+
+	return r < 0 ? archive_io_fail(e, r, "write to", tickets.s) : 0;
+}
+
+int archive_tickets_withdraw(struct archive_folder *folder, const char *name, struct err *e)
+{
+	const struct path tickets = tickets_path(folder);
+	const int r = remove_mark(folder, name);
+
+	return r < 0 ? archive_io_fail(e, r, "write to", tickets.s)
+		     : archive_io_sync_folder(folder->job, tickets.s, e);
+}
+
+void archive_tickets_drop_stale(struct archive_folder *folder)
+{
+	const struct mark checked = check_of_this_month(folder->job);
+	struct buf names = BUF_INIT(0);
+	size_t index;
+
+	list_marks(folder, &names, NULL);
+	buf_each_text (name, &names) {
+		const bool is_ours = archive_folder_time_of(name) != 0 ||
+				     strncmp(name, CHECKED_PREFIX, strlen(CHECKED_PREFIX)) == 0;
+
+		if (is_ours && strcmp(name, checked.s) != 0 &&
+		    find_snapshot(folder, name, &index) == TICKET_NONE)
+			remove_mark(folder, name);
+	}
+	buf_deinit(&names);
+}
+
+void archive_tickets_set_checked(struct archive_folder *folder, bool is_checked)
+{
+	const struct mark checked = check_of_this_month(folder->job);
+	int r;
+
+	if (!folder->job->tickets[0])
+		return;
+	r = is_checked ? create_mark(folder, checked.s) : remove_mark(folder, checked.s);
+	if (r < 0 && is_checked)
+		log_warn("cannot record the monthly check in the archive: %s; the next daily "
+			 "backup repeats it",
+			 strerror(-r));
+}

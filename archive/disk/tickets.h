@@ -1,0 +1,44 @@
+/*
+ * The marks that daily backups leave in an archive: empty files in the folder daily-PEERID/.
+ *
+ *   TIME.car         a *ticket*: this peer has saved that snapshot, and may remove it
+ *   TIME.car.new     the same, but it has not yet been compared with the one before (thinning.h)
+ *   checked-YYYY-MM  this peer has checked the archive in that month
+ *
+ * Invariant: a lost or missing file only makes the peer keep or check more. So a mark that cannot
+ * be written fails no command.
+ *
+ * Only the worker of the job calls these functions. Those that leave marks do nothing unless the
+ * job is a step of a daily run.
+ */
+#pragma once
+
+#include "archive/disk/folder.h"
+
+enum ticket {
+	TICKET_NONE,
+	TICKET_NEW,
+	TICKET_SETTLED,
+};
+
+/* Reads the ticket of each of folder->snapshots into a new array, which the caller frees. It also
+ * sets the findings of the job. Returns 0 or -errno. */
+int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struct err *e);
+
+/* Gives the snapshot that the job has just written a new ticket. */
+void archive_tickets_issue(struct archive_folder *folder);
+
+/* Turns the new ticket of the snapshot @name into a settled one. Returns 0 or -errno. */
+int archive_tickets_settle(struct archive_folder *folder, const char *name, struct err *e);
+
+/* Durably removes the settled ticket of @name, so that the snapshot stays. Returns 0 or -errno. */
+int archive_tickets_withdraw(struct archive_folder *folder, const char *name, struct err *e);
+
+/* Removes the tickets of snapshots that do not exist, and the marks of other months. */
+void archive_tickets_drop_stale(struct archive_folder *folder);
+
+/* Records that the check of this month is done, or with false, that it must be repeated. */
+void archive_tickets_set_checked(struct archive_folder *folder, bool is_checked);
+
+/* Carries out ARCHIVE_DAILY or ARCHIVE_LOOK. Returns 0 or -errno. */
+int archive_tickets_look(struct archive_job *job, struct err *e);
