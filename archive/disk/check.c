@@ -30,6 +30,35 @@ static int hash_block(void *arg, uint32_t pack, const struct pack_entry *entry, 
 	return r < 0 ? r : 0;
 }
 
+static int hash_pack(struct check *check, uint32_t pack, struct err *e)
+{
+	struct packs *packs = check->folder.packs;
+	const int r = packs_hash_file(packs, pack, e);
+
+	if (r < 0 || packs->all[pack].health != PACK_SOUND)
+		return r;
+	return packs_each_entry(packs, pack, hash_block, check, e);
+}
+
+/* The fault that has given a pack the suffix may have passed. It is sound again if it passes the
+ * tests of all other packs, and otherwise no new damage. */
+static int hash_named_pack(struct check *check, uint32_t pack, struct err *e)
+{
+	struct packs *packs = check->folder.packs;
+	const uint64_t n_damaged = archive_job_counter(packs->job, ARCHIVE_PACKS_DAMAGED);
+	const uint32_t n_found_bad = packs->n_found_bad;
+	bool is_sound;
+	int r;
+
+	packs->all[pack].health = PACK_SOUND;
+	r = hash_pack(check, pack, e);
+	is_sound = r == 0 && packs->all[pack].health == PACK_SOUND;
+	packs->all[pack].health = is_sound ? PACK_SOUND : PACK_NAMED_DAMAGED;
+	packs->n_found_bad = n_found_bad;
+	archive_job_set(packs->job, ARCHIVE_PACKS_DAMAGED, n_damaged - is_sound);
+	return r;
+}
+
 /* The proof reads what it needs of a damaged pack. */
 static int hash_packs(struct check *check, struct err *e)
 {
@@ -38,13 +67,39 @@ static int hash_packs(struct check *check, struct err *e)
 
 	archive_job_step(packs->job, "hashing the packs");
 	for (uint32_t pack = 0; r == 0 && pack < packs->n; pack++) {
-		r = packs_hash_file(packs, pack, e);
-		if (r == 0 && packs->all[pack].health == PACK_SOUND)
-			r = packs_each_entry(packs, pack, hash_block, check, e);
+		r = packs->all[pack].health == PACK_NAMED_DAMAGED ? hash_named_pack(check, pack, e)
+								  : hash_pack(check, pack, e);
 		packs_drop_cache(packs, pack);
 		archive_job_count(packs->job, ARCHIVE_BYTES_DONE, packs->all[pack].size);
 	}
 	return r;
+}
+
+/* Gives each pack that has proven sound its name back. That can replace a later copy with the same
+ * bytes. The packs cannot be read afterwards. In a read-only archive, the names stay. */
+static int rename_sound(struct packs *packs, struct err *e)
+{
+	const char *folder = packs->path.s;
+	bool has_renamed = false;
+
+	for (uint32_t pack = 0; pack < packs->n; pack++)
+		packs_close_file(packs, pack);
+	for (uint32_t pack = 0; pack < packs->n; pack++) {
+		const char *old = packs->all[pack].name;
+		char name[PACK_NAME_MAX];
+		int r;
+
+		if (packs->all[pack].health != PACK_SOUND ||
+		    !archive_io_has_suffix(old, PACK_DAMAGED_SUFFIX))
+			continue;
+		snprintf(name, sizeof(name), "%.*s" PACK_SUFFIX, PACK_HASH_DIGITS, old);
+		r = ON_DISK_ERRNO(packs->job,
+				  rename(path_in(folder, old).s, path_in(folder, name).s));
+		if (r < 0 && r != -EROFS && r != -EACCES && r != -EPERM)
+			return archive_io_fail(e, r, "rename", path_in(folder, old).s);
+		has_renamed |= r == 0;
+	}
+	return has_renamed ? archive_io_sync_folder(packs->job, folder, e) : 0;
 }
 
 /* An earlier damaged file of the same pack stays, since it may have other intact blocks. */
@@ -175,6 +230,12 @@ int archive_check_run(struct archive_job *job, struct err *e)
 		const int damage = report_damage(packs, decides ? e : NULL);
 
 		r = decides ? damage : r;
+	}
+	/* This follows the other renaming, which frees the name of a rotten copy. */
+	if (r == 0 || (r == -EIO && packs)) {
+		const int renamed = rename_sound(packs, r == 0 ? e : NULL);
+
+		r = r == 0 ? renamed : r;
 	}
 	if (packs && r != -EINVAL)
 		archive_survey_judge(&check.folder, r == 0 && !check.folder.chosen[0]);

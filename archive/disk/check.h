@@ -3,6 +3,7 @@
 
 #include "archive/job.h"
 
-/* For a folder, hashes all packs, renames the damaged ones if it can, and proves all snapshots. For
- * one snapshot or a selection, hashes the blocks of those pins. Returns 0 or -errno. */
+/* For a folder, hashes all packs, proves all snapshots, and if it can, renames the damaged
+ * packs and those that only have the name of one. For one snapshot or a selection, hashes the
+ * blocks of those pins. Returns 0 or -errno. */
 int archive_check_run(struct archive_job *job, struct err *e);

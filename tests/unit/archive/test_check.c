@@ -213,3 +213,69 @@ ARCHIVE_TEST(an_intact_leaf_with_its_cid_does_not_count_in_the_place_of_another_
 	close(fd);
 	expect_damage(f, &snapshot, &pack);
 }
+
+/* ---- names that are given back ---- */
+
+/* Renames @pack as a check would, and returns its new path. */
+static struct path misname(const struct path *pack, const char *suffix)
+{
+	struct path path = *pack;
+
+	strcpy(strrchr(path.s, '.'), suffix);
+	assert_int_equal(0, rename(pack->s, path.s));
+	return path;
+}
+
+ARCHIVE_TEST(a_check_gives_an_intact_pack_its_name_back)
+{
+	const struct model_block *file = model_pin_file(f, "file", 3, 100);
+	struct file_list packs;
+
+	model_pin(f, model_add(f, CODEC_RAW, MULTIHASH_BLAKE3, "unhashed", 8), "");
+	fixture_save(f);
+	packs = fixture_list(f->packs.s, "");
+	for (unsigned i = 0; i < packs.n; i++) {
+		const struct path pack = path_in(f->packs.s, packs.names[i]);
+
+		misname(&pack, i == 0 ? ".1.damaged" : ".damaged");
+	}
+	assert_run(f, ARCHIVE_CHECK, 0);
+	assert_counter(f, ARCHIVE_PACKS_DAMAGED, 0);
+	assert_true(fixture_packs_are(f, &packs));
+	fixture_save(f);
+	assert_int_equal(1, fixture_copies(f, file));
+}
+
+ARCHIVE_TEST(an_intact_pack_takes_its_name_from_a_later_copy_of_which_only_a_rotten_one_stays)
+{
+	const struct model_block *leaf = model_pin(f, model_leaf(f, 100), "");
+	struct path pack;
+	off_t offset;
+
+	fixture_save(f);
+	pack = fixture_pack_of(f, &leaf->data, &offset);
+	for (unsigned is_rotten = 0; is_rotten < 2; is_rotten++) {
+		misname(&pack, ".damaged");
+		fixture_save(f);
+		if (is_rotten)
+			fixture_flip(pack.s, offset);
+		assert_run(f, ARCHIVE_CHECK, is_rotten ? -EIO : 0);
+		assert_counter(f, ARCHIVE_PACKS_DAMAGED, is_rotten);
+		assert_int_equal(is_rotten, fixture_list(f->packs.s, ".damaged").n);
+		assert_string_equal(pack.s, fixture_pack_of(f, &leaf->data, NULL).s);
+	}
+}
+
+ARCHIVE_TEST(a_pack_that_was_written_with_a_wrong_block_stays_damaged_despite_its_right_hash)
+{
+	struct model_block *leaf = model_pin(f, model_leaf(f, 100), "");
+
+	leaf->data.data[99] ^= 1;
+	fixture_save(f);
+	leaf->data.data[99] ^= 1;
+	assert_run(f, ARCHIVE_CHECK, -EIO);
+	fixture_save(f);
+	assert_run(f, ARCHIVE_CHECK, 0);
+	assert_counter(f, ARCHIVE_PACKS_DAMAGED, 1);
+	assert_int_equal(1, fixture_list(f->packs.s, ".damaged").n);
+}
