@@ -15,6 +15,7 @@ struct check {
 	struct archive_folder folder;
 	enum proof_method method;
 	struct packed_block block;
+	bool has_lost_pins; /* A pin lacks content, and does not have PACK_MARK_ADMITTED. */
 };
 
 /* ---- packs ---- */
@@ -164,7 +165,10 @@ static int prove_pin(void *arg, struct pin *pin, const char *line, size_t n, str
 	if (r < 0)
 		return r;
 	archive_job_count(check->folder.job, ARCHIVE_PINS_DONE, 1);
-	return r == 0 ? archive_survey_report(&check->folder, pin, e) : 0;
+	if (r > 0)
+		return 0;
+	check->has_lost_pins |= !(packs_marks(check->folder.packs, &pin->cid) & PACK_MARK_ADMITTED);
+	return archive_survey_report(&check->folder, pin, e);
 }
 
 static int prove_selection(struct check *check, struct archive_snapshot *snapshot, struct err *e)
@@ -186,14 +190,25 @@ static int prove_selection(struct check *check, struct archive_snapshot *snapsho
 	return r < 0 ? r : archive_snapshot_report_gaps(snapshot, e);
 }
 
-/* The chosen or newest snapshot must not even lack what it admits. */
+/* The chosen or newest snapshot must not even lack what it admits. No survey follows for a chosen
+ * one, so this function lists it if it is broken. */
 static int prove_chosen(struct check *check, struct err *e)
 {
+	const bool is_chosen = check->folder.chosen[0] != '\0';
 	struct archive_snapshot snapshot;
 	int r = archive_snapshot_open_chosen(&snapshot, &check->folder, e);
 
+	if (r == 0 && is_chosen) {
+		struct err failure = { 0 };
+
+		/* prove_selection reports a damaged list after it has proven the pins. */
+		r = archive_survey_mark_admitted(&snapshot, &failure);
+		r = r == 0 || r == -EIO ? 0 : err_copy(e, r, &failure);
+	}
 	if (r == 0)
 		r = prove_selection(check, &snapshot, e);
+	if (is_chosen && (r == -EIO || check->has_lost_pins))
+		archive_job_add_broken(check->folder.job, snapshot.path.s);
 	archive_snapshot_close(&snapshot);
 	return r;
 }

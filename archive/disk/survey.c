@@ -4,7 +4,6 @@
 
 #include "archive/disk/packs_internal.h"
 #include "archive/disk/proof.h"
-#include "archive/disk/snapshot.h"
 
 struct findings {
 	struct archive_folder *folder;
@@ -22,6 +21,11 @@ static int mark_admitted(void *packs, const struct cid *cid, const struct pin_te
 			 struct err *e)
 {
 	return cid ? packs_mark(packs, cid, PACK_MARK_ADMITTED, e) : 0;
+}
+
+int archive_survey_mark_admitted(struct archive_snapshot *snapshot, struct err *e)
+{
+	return archive_snapshot_each_missing(snapshot, mark_admitted, snapshot->folder->packs, e);
 }
 
 static int prove_pin(void *arg, struct pin *pin, const char *line, size_t n, struct err *e)
@@ -50,7 +54,7 @@ static int prove_pins(struct archive_snapshot *snapshot, struct err *e)
 
 	if (r < 0)
 		return r;
-	r = archive_snapshot_each_missing(snapshot, mark_admitted, folder->packs, e);
+	r = archive_survey_mark_admitted(snapshot, e);
 	if (r == 0)
 		r = archive_dump_each(folder->job, &snapshot->dump, prove_pin, &findings, e);
 	packs_unmark_all(folder->packs, PACK_MARK_ADMITTED);

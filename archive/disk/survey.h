@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "archive/disk/folder.h"
+#include "archive/disk/snapshot.h"
 
 /* The mark of a pin that is among the missing ones of the job. */
 #define PACK_MARK_REPORTED PACK_MARK_COMMAND
@@ -12,6 +12,10 @@
 /* Adds @pin to the missing ones of the job, unless another snapshot has had it. Returns 0 or
  * -errno. */
 int archive_survey_report(struct archive_folder *folder, const struct pin *pin, struct err *e);
+
+/* Gives PACK_MARK_ADMITTED to each pin that @snapshot admits to be incomplete. Returns 0, -EIO if
+ * that list is damaged, or another -errno. */
+int archive_survey_mark_admitted(struct archive_snapshot *snapshot, struct err *e);
 
 /* Proves each snapshot, and reports the pins that it lacks without admitting it. Returns 0 if no
  * snapshot is broken; each block that one of them reaches then has PACK_MARK_VISITED. Otherwise

@@ -172,6 +172,25 @@ ARCHIVE_TEST(a_check_names_an_older_snapshot_that_lacks_more_than_it_admits)
 	assert_counter(f, ARCHIVE_PINS_MISSING, 1);
 }
 
+ARCHIVE_TEST(the_check_of_one_snapshot_lists_it_if_it_is_rotten_or_lacks_more_than_it_admits)
+{
+	const struct model_block *removed = model_pin(f, model_leaf(f, 100), "removed");
+	struct path snapshot;
+
+	model_pin(f, model_leaf(f, 100), "admitted")->reach = FIXTURE_LOST;
+	assert_run(f, ARCHIVE_SAVE, -EIO);
+	snapshot = f->job->snapshot;
+	assert_run_at(f, ARCHIVE_CHECK, snapshot.s, -EIO);
+	assert_int_equal(0, archive_job_broken(f->job));
+	fixture_flip(snapshot.s, -1);
+	assert_run_at(f, ARCHIVE_CHECK, snapshot.s, -EIO);
+	assert_int_equal(1, archive_job_broken(f->job));
+	fixture_flip(snapshot.s, -1);
+	assert_int_equal(0, unlink(fixture_pack_of(f, &removed->data, NULL).s));
+	assert_run_at(f, ARCHIVE_CHECK, path_in(snapshot.s, "removed").s, -EIO);
+	assert_true(fixture_result_has(f, "broken", "02-00-00Z.incomplete.car\"]"));
+}
+
 /* The check of a snapshot does not compare the packs with their names. */
 static void expect_damage(struct fixture *f, const struct path *snapshot, const struct path *pack)
 {
