@@ -443,6 +443,15 @@ SCENARIO(a_check_outlasts_a_reconnect_and_takes_no_outage_for_damage)
 	try_each_outage(ARCHIVE_CHECK);
 }
 
+SCENARIO(a_large_pack_is_hashed_again_if_any_of_its_parts_was_read_wrongly)
+{
+	blocks[0] = model_leaf(f, 1100000);
+	save(0x000001);
+	asim_disk_plan_outage((struct asim_outage){ .error = 0 });
+	for (unsigned index = 0; attempt(ARCHIVE_CHECK, ASIM_OUTAGE, index); index++)
+		assert_int_equal(0, f->error.code);
+}
+
 SCENARIO(a_save_succeeds_or_fails_without_damage_after_an_outage_at_each_call)
 {
 	save(0x004003);
