@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/clock.h"
 #include "util/disk_space.h"
 
 #define DRAFT_PREFIX "pinfs-"
@@ -15,6 +16,8 @@
 #define LISTING_MAX ((size_t)80 << 20) /* enough for the names of PACKS_MAX packs */
 #define ATTEMPTS_MAX 4                 /* for one read */
 #define WITNESSES_MAX 8                /* the files of one folder that are tried as a witness */
+/* The time for trying them. Without its server, rclone needs half a minute for each read. */
+#define WITNESSES_MS 60000
 
 bool archive_io_is_outage(int r)
 {
@@ -195,13 +198,16 @@ static int add_candidate(void *arg, int folder, const char *name)
 	return candidates->n == WITNESSES_MAX;
 }
 
-static bool find_witness_in(struct archive_job *job, const char *folder, struct archive_file *ret)
+static bool find_witness_in(struct archive_job *job, const char *folder, const char *except,
+			    int64_t end_ms, struct archive_file *ret)
 {
 	struct candidates candidates = { .n = 0 };
 
-	ON_DISK(job, path_list(folder, add_candidate, &candidates));
-	for (unsigned i = 0; i < candidates.n; i++)
-		if (try_witness(job, folder, candidates.names[i], ret))
+	if (clock_mono_ms() < end_ms)
+		ON_DISK(job, path_list(folder, add_candidate, &candidates));
+	for (unsigned i = 0; i < candidates.n && clock_mono_ms() < end_ms; i++)
+		if (strcmp(candidates.names[i], except) != 0 &&
+		    try_witness(job, folder, candidates.names[i], ret))
 			return true;
 	return false;
 }
@@ -210,9 +216,13 @@ static bool find_witness_in(struct archive_job *job, const char *folder, struct 
 static bool find_witness(struct archive_job *job, const struct archive_file *file,
 			 struct archive_file *ret)
 {
-	return try_witness(job, file->folder, file->name, ret) ||
-	       find_witness_in(job, file->packs_folder, ret) ||
-	       find_witness_in(job, path_in(file->packs_folder, "..").s, ret);
+	int64_t end_ms;
+
+	if (try_witness(job, file->folder, file->name, ret))
+		return true;
+	end_ms = clock_mono_ms() + WITNESSES_MS;
+	return find_witness_in(job, file->packs_folder, file->name, end_ms, ret) ||
+	       find_witness_in(job, path_in(file->packs_folder, "..").s, file->name, end_ms, ret);
 }
 
 static int fail_reading(const struct archive_file *file, int r, struct err *e)
