@@ -126,8 +126,8 @@ int view_run(const struct options *options, void (*ready)(void *arg), void *arg,
 			 strerror(errno));
 	if (ready)
 		ready(arg);
-	log_info("%s shows the snapshots of %s, until you run fusermount3 -u %s", mountpoint.path,
-		 options->archive, quote_shell(mountpoint.path, word, sizeof(word)));
+	log_info("the snapshots are mounted; to end the view, run fusermount3 -u %s",
+		 quote_shell(mountpoint.path, word, sizeof(word)));
 	r = archive_mount_serve(mount, e);
 out:
 	archive_mount_free(mount);

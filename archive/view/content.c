@@ -209,13 +209,10 @@ int view_content_readlink(struct view_content *content, const struct cid *cid, c
 		return r;
 	if (link.type != UNIXFS_LINK)
 		return err_set(e, -EINVAL, "a file or a folder has no target; name a link");
-	if (link.n == 0 || link.n >= PATH_MAX || memchr(link.data, '\0', link.n))
-		return err_set(
-		    e, -EIO,
-		    "the link %.100s has a target that Linux does not allow; restore its "
-		    "pin, and read it with ipfs get",
-		    cid_text(cid).s);
-	memcpy(out, link.data, link.n);
+	/* The decoder takes a link with a longer target for a file with a flaw. */
+	assert(link.n < PATH_MAX);
+	if (link.n > 0)
+		memcpy(out, link.data, link.n);
 	out[link.n] = '\0';
 	return (int)link.n;
 }

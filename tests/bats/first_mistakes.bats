@@ -48,12 +48,12 @@ write_to() {
 	why_says "pin is not part of the pinset"
 }
 
-@test "a mount point that holds an archive is refused, with the command that restores it" {
+@test "a mount point that holds an archive is refused, with the commands that show and restore it" {
 	cp -r "$project/tests/stores/archive1/archive" "my backup"
 	for label in restore ''; do
 		PINFS_CREATE=1 IPFS_CLUSTER_PATH=$PWD/new try 20 -f $label "./my backup"
 		[ "$status" -eq 2 ]
-		[[ $output == *"holds a backup"*"echo '$PWD/my backup' > ~/pinfs/archive/restore"* ]]
+		[[ $output == *"holds a backup"*"-o archive='$PWD/my backup' ~/old"*"echo '$PWD/my backup' > ~/pinfs/archive/restore"* ]]
 		[ ! -e new ]
 	done
 	pinfs_init "$PWD/new"
