@@ -305,9 +305,15 @@ int archive_view_stat(struct archive_view *view, const struct archive_view_node 
 		return 0;
 	}
 	r = view_content_stat(&view->content, &node->cid, time_ns, ret, e);
-	if (r == 0 && node->kind != ARCHIVE_VIEW_CONTENT)
-		ret->mode = OWN_FILE_MODE;
-	return r;
+	if (r < 0 || node->kind == ARCHIVE_VIEW_CONTENT)
+		return r;
+	if (!S_ISREG(ret->mode))
+		return err_set(
+		    e, -EIO,
+		    "a folder or a link has the place of a file of the snapshot, so pinfs "
+		    "has not written it; try another snapshot");
+	ret->mode = OWN_FILE_MODE;
+	return 0;
 }
 
 int archive_view_read(struct archive_view *view, const struct archive_view_node *file,
