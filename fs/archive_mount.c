@@ -244,7 +244,8 @@ static int build_args(const struct archive_mount_options *opt, struct fuse_args 
 	char *source, *list = NULL;
 	int r = -ENOMEM;
 
-	if (asprintf(&source, "fsname=%s", opt->source) < 0)
+	/* With the bare path as the source, findmnt and umount would take the view for the disk. */
+	if (asprintf(&source, "fsname=pinfs:%s", opt->source) < 0)
 		return r;
 	/* The last option wins, so no user can make the mount writable. */
 	if (fuse_opt_add_opt_escaped(&list, source) == 0 &&

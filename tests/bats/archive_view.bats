@@ -199,9 +199,10 @@ mistake() {
 @test "the disk of an idle view can be unmounted, and the view works again when it is back" {
 	mkdir usb
 	mount --bind -o ro "$A" usb
-	view_start env -C usb "$PINFS" -f -o archive=. "$V"
+	view_start env -C usb "$PINFS" -f -o "archive=$PWD/usb" "$V"
 	[ "$(cat "old/$complete/files/blake3")" = blake3 ]
 	wait_for 10 umount usb
+	fails findmnt "$PWD/usb"
 	refused "Input/output error" ls old
 	refused "Input/output error" cat "old/$complete/files/notes/plan.txt"
 	mount --bind -o ro "$A" usb
