@@ -147,40 +147,18 @@ static void submit_step(struct archive *archive)
 	runner_submit(archive->runner, step);
 }
 
-/* Absence, cancellation, a held lock and not having caught up are no failures. */
-static enum daily_outcome judge_step(const struct archive *archive, struct archive_job *job,
-				     enum archive_state verdict, int status)
-{
-	const struct archive_findings findings = findings_of(job);
-	const enum archive_command command = archive->step.command;
-
-	if (status == 0)
-		return DAILY_PASSED;
-	if (findings.health == ARCHIVE_DAMAGED)
-		return DAILY_DAMAGED;
-	if (verdict == ARCHIVE_INCOMPLETE)
-		return command == ARCHIVE_SAVE ? DAILY_INCOMPLETE : DAILY_PASSED;
-	if (status == -ECANCELED)
-		return DAILY_CANCELLED;
-	if (findings.is_absent)
-		return DAILY_ABSENT;
-	if (status == -EBUSY || (status == -ETIMEDOUT && command == ARCHIVE_LOOK) ||
-	    (status == -ENODATA && !is_ready_to_save(archive)))
-		return DAILY_DEFERRED;
-	return DAILY_FAILED;
-}
-
 static void end_step(struct archive *archive, struct archive_job *job, enum archive_state verdict,
 		     const struct err *e)
 {
 	const struct daily_report report = {
-		.outcome = judge_step(archive, job, verdict, e->code),
+		.verdict = verdict,
+		.error = e,
 		.began_ms = job ? job->started_ns / NS_PER_MS : now_ms(),
 		.findings = findings_of(job),
-		.error = e,
+		.is_peer_ready = is_ready_to_save(archive),
 	};
-	const bool counts = report.outcome != DAILY_ABSENT && report.outcome != DAILY_DEFERRED &&
-			    report.outcome != DAILY_CANCELLED;
+	const bool counts =
+	    !daily_outcome_is_excused(daily_outcome_of(archive->step.command, &report));
 	struct err failure = { 0 };
 	bool must_store;
 

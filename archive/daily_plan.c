@@ -253,6 +253,32 @@ const char *daily_plan_step(const struct daily_plan *plan, enum archive_command 
 	return plan->disks[plan->run.disk].path.s;
 }
 
+enum daily_outcome daily_outcome_of(enum archive_command step, const struct daily_report *report)
+{
+	const int status = report->error->code;
+
+	if (status == 0)
+		return DAILY_PASSED;
+	if (report->findings.health == ARCHIVE_DAMAGED)
+		return DAILY_DAMAGED;
+	/* A check only repeats that the newest snapshot, which a user has saved, lacks content. */
+	if (report->verdict == ARCHIVE_INCOMPLETE)
+		return step == ARCHIVE_SAVE ? DAILY_INCOMPLETE : DAILY_PASSED;
+	if (status == -ECANCELED)
+		return DAILY_CANCELLED;
+	if (report->findings.is_absent)
+		return DAILY_ABSENT;
+	if (status == -EBUSY || (status == -ETIMEDOUT && step == ARCHIVE_LOOK) ||
+	    (status == -ENODATA && !report->is_peer_ready))
+		return DAILY_DEFERRED;
+	return DAILY_FAILED;
+}
+
+bool daily_outcome_is_excused(enum daily_outcome outcome)
+{
+	return outcome == DAILY_ABSENT || outcome == DAILY_CANCELLED || outcome == DAILY_DEFERRED;
+}
+
 /* Returns the step after one that has passed, or ARCHIVE_COMMAND_NR at the end of the run. */
 static enum archive_command next_step(const struct daily_run *run, const struct daily_disk *disk)
 {
@@ -284,7 +310,7 @@ static void note_work(struct daily_run *run, struct daily_disk *disk,
 	if (run->step == ARCHIVE_SAVE) {
 		disk->saved_day = run->day;
 		disk->n_snapshots++;
-		disk->is_incomplete = report->outcome == DAILY_INCOMPLETE;
+		disk->is_incomplete = report->verdict == ARCHIVE_INCOMPLETE;
 		if (!disk->is_incomplete)
 			disk->complete_ms = report->began_ms;
 	}
@@ -302,12 +328,12 @@ bool daily_plan_end_step(struct daily_plan *plan, const struct daily_report *rep
 {
 	struct daily_run *run = &plan->run;
 	struct daily_disk *disk = &plan->disks[run->disk];
+	const enum daily_outcome outcome = daily_outcome_of(run->step, report);
 	const bool has_only_looked = run->step == ARCHIVE_LOOK;
 
 	assert(run->exists);
-	assert(report->outcome != DAILY_INCOMPLETE || run->step == ARCHIVE_SAVE);
-	disk->outcome = report->outcome;
-	switch (report->outcome) {
+	disk->outcome = outcome;
+	switch (outcome) {
 	case DAILY_CANCELLED:
 		run->exists = false;
 		return false;
@@ -317,7 +343,6 @@ bool daily_plan_end_step(struct daily_plan *plan, const struct daily_report *rep
 		run->exists = false;
 		return false;
 	case DAILY_FAILED:
-		assert(report->error->code < 0);
 		disk->failure = *report->error;
 		disk->failed_step = run->step;
 		disk->failed_ms = report->began_ms;
@@ -331,7 +356,7 @@ bool daily_plan_end_step(struct daily_plan *plan, const struct daily_report *rep
 	}
 	note_work(run, disk, report, now_ms);
 	disk->rest = rest_for(0, now_ms);
-	run->step = report->outcome == DAILY_PASSED ? next_step(run, disk) : ARCHIVE_COMMAND_NR;
+	run->step = outcome == DAILY_PASSED ? next_step(run, disk) : ARCHIVE_COMMAND_NR;
 	if (run->step == ARCHIVE_COMMAND_NR) {
 		disk->finished_day = run->day;
 		disk->failure.code = 0;

@@ -88,10 +88,11 @@ struct daily_plan {
 
 /* The end of a step. */
 struct daily_report {
-	enum daily_outcome outcome;
+	enum archive_state verdict;
+	const struct err *error; /* Its code is the status of the command. */
 	int64_t began_ms;
 	struct archive_findings findings;
-	const struct err *error; /* It is read with DAILY_FAILED. */
+	bool is_peer_ready; /* The peer has caught up, and should have something to save. */
 };
 
 /* ---- paths ---- */
@@ -128,6 +129,12 @@ void daily_plan_begin(struct daily_plan *plan, int64_t now_ms);
 
 /* Returns the path of the run, and gives the command of its step. Returns NULL without a run. */
 const char *daily_plan_step(const struct daily_plan *plan, enum archive_command *ret);
+
+/* Returns what the end of the command @step means for its run. */
+enum daily_outcome daily_outcome_of(enum archive_command step, const struct daily_report *report);
+
+/* Returns whether @outcome is neither a success nor a failure, and so leaves no record. */
+bool daily_outcome_is_excused(enum daily_outcome outcome);
 
 /* Ends the step of the run, which then has a further step, or ends. Returns whether the plan should
  * be stored. */

@@ -84,7 +84,7 @@ reported() {
 	start
 	[ -z "$(find "$M" -name 'archive*')" ]
 	grep -F 'archive/save' "$M/README"
-	[ "$(cd "$M/archive" && echo *)" = "check heal prune restore result save" ]
+	[ "$(cd "$M/archive" && echo *)" = "check daily heal prune restore result save" ]
 	archive_is none
 	refused "No such file" cp "$M/archive/dump" .
 	why_says "only after a command"

@@ -7,6 +7,7 @@
 
 #include "archive/disk/check.h"
 #include "archive/disk/prune.h"
+#include "archive/disk/tickets.h"
 #include "tests/lib/folder.h"
 #include "types/hash.h"
 #include "types/unixfs_write.h"
@@ -270,7 +271,7 @@ static uint64_t reserve(void *f, const struct archive_disk *disk)
 int fixture_begin(struct fixture *f, enum archive_command command, const char *line)
 {
 	const struct archive_job_options opt = { command, line ? line : f->folder.s, f->mount_point,
-						 f->root.s };
+						 f->root.s, f->tickets };
 
 	archive_job_unref(f->job);
 	f->job = NULL;
@@ -292,6 +293,8 @@ int fixture_run(struct fixture *f, enum archive_command command, const char *lin
 	if (command == ARCHIVE_SAVE) {
 		r = archive_save_run(f->job, &source, &e);
 		f->time += 60;
+	} else if (command == ARCHIVE_DAILY || command == ARCHIVE_LOOK) {
+		r = archive_tickets_look(f->job, &e);
 	} else {
 		r = command == ARCHIVE_CHECK ? archive_check_run(f->job, &e)
 					     : archive_prune_run(f->job, &e);

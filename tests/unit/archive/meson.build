@@ -3,7 +3,7 @@ archive_fixture = declare_dependency(dependencies: [archive_disk_dep, unit],
 archive_crafted = declare_dependency(dependencies: archive_disk_dep,
   link_with: static_library('archive_crafted', 'crafted.c', dependencies: archive_disk_dep))
 foreach name, link_args : {
-  'check': [], 'folder': [], 'limits': '-Wl,--wrap=path_list', 'older_pins': [], 'prune': [], 'sample': [],
+  'check': [], 'folder': [], 'limits': '-Wl,--wrap=path_list', 'older_pins': [], 'prune': [], 'sample': [], 'thinning': [],
   'save': '-Wl,--wrap=path_read_at',
 }
   exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [archive_fixture, archive_crafted],
@@ -17,4 +17,6 @@ foreach name : ['view', 'view_damage']
   test('archive_' + name, exe, suite: one_thread, protocol: 'tap', env: test_env, timeout: 120)
 endforeach
 test('archive_restore_rules', executable('test_restore_rules', 'test_restore_rules.c', dependencies: [archive_dep, unit]),
+  suite: one_thread, protocol: 'tap', env: test_env)
+test('archive_daily_plan', executable('test_daily_plan', 'test_daily_plan.c', dependencies: [archive_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)

@@ -1,0 +1,250 @@
+#!/usr/bin/env bats
+# Daily backups, and the problems of backups, on a peer whose date jumps. test_daily_sim.c has the retention.
+# bats file_tags=asan,tsan
+# shellcheck disable=SC2016,SC2154 # inner shells expand their arguments; what the libraries set
+load ../bats/lib/common
+load ../bats/lib/archive
+load lib/trouble
+
+setup_file() {
+	journey_begin
+	! have_kubo || kubo_start
+}
+
+setup() {
+	skip_without_kubo
+	cd "$BATS_TEST_TMPDIR" || return
+	A=$(archive_folder "secret place")
+	rm -rf "$C" "$M.log"
+	pinfs_init "$C"
+	program=$(troubled)
+	# The days of the test begin at noon, far from 03:00.
+	export TZ=UTC0
+	noon=$(($(date -ud 'tomorrow 12:00' +%s) - EPOCHSECONDS))
+	set_day 0
+}
+
+teardown() {
+	[ ! -e "$(mnt 2).pid" ] || kill -CONT "$(pid_of "$(mnt 2)")"
+	journey_log
+	[ ! -e "$M.pid" ] || pinfs_stop "$M"
+}
+
+# set_day DAYS [SECONDS]: sets the peer's date, which is then $today.
+set_day() {
+	disturb 1 $((noon + $1 * 86400 + ${2:-0})) 0
+	today=$(date -ud "$((noon + $1 * 86400)) seconds" +%F)
+}
+
+start() {
+	PINFS=$program pinfs_start "$M" "$C"
+}
+
+write_note() {
+	echo "$1" >"$M/files/note"
+	sync "$M/files/"
+}
+
+daily_says() {
+	grep -q "$1" "$M/archive/daily"
+}
+
+# is_done [FOLDER]: whether the folder has a snapshot of today, and no run goes on.
+is_done() {
+	compgen -G "${1:-$A}/${today}T*.car" && grep -Fx -A 1 "${1:-$A}" "$M/archive/daily" | grep "done for today"
+}
+
+# reported KIND [FILTER]: whether there is such a problem, with such facts.
+reported() {
+	jq -e "any(.kind == \"$1\" and (.facts | ${2:-true}))" "$M/health/problems.json"
+}
+
+is_calm() {
+	! grep -iE 'backup|archive' "$M/health/problems"
+}
+
+# hide FOLDER, show FOLDER: leave only the mount point of a disk, and bring the disk back.
+hide() {
+	mv "$1" "$1.away" && mkdir "$1"
+}
+
+show() {
+	rmdir "$1" && mv "$1.away" "$1"
+}
+
+# relink LINK TARGET: ln -f would look at the target, which may hang.
+relink() {
+	rm "$1" && ln -sT "$2" "$1"
+}
+
+@test "one line turns daily backups on, they wait for their disk, and off ends them" {
+	start
+	refused "No such file" archive_do daily "$A/typo"
+	refused "Invalid" archive_do daily "$M/files"
+	[ -z "$(<"$M/archive/daily")" ]
+	archive_do daily "$A"
+	write_note one
+	wait_for 20 is_done
+	compgen -G "$A/daily-*/checked-${today%-*}"
+	is_calm
+
+	stage "a machine that was off catches up, but saves only once a day"
+	pinfs_stop "$M"
+	start
+	is_done
+	pinfs_stop "$M"
+	set_day 3
+	start
+	wait_for 20 is_done
+	[ "$(archive_snapshots "$A" | wc -l)" = 2 ]
+	daily_says "snapshots: 2"
+
+	stage "an absent disk is no failure, until the backup is late"
+	hide "$A"
+	set_day 9
+	wait_for 20 daily_says "waiting for the disk"
+	is_calm
+	[ "$(archive_value command)" = prune ]
+	set_day 14
+	wait_for 20 reported backup_late '.daily and .days == 10 or .days == 11'
+	show "$A"
+	set_day 14 120
+	wait_for 20 is_done
+	is_calm
+
+	stage "a user's command keeps its result for an hour"
+	set_day 14 50400 # 02:00
+	archive_do save "$A"
+	set_day 14 53900
+	archive_do check "$A"
+	set_day 15 -32000 # 03:06
+	wait_for 20 daily_says "until an hour after"
+	[ "$(archive_value command)" = check ]
+	set_day 15
+	wait_for 20 is_done
+	daily_says "kept until you remove them: [1-9]"
+
+	stage "off ends the backups and their reports"
+	archive_do daily off
+	set_day 100
+	pinfs_stop "$M"
+	start
+	[ -z "$(<"$M/archive/daily")" ]
+	is_calm
+	cat "$M"/{audit,events,config/service.json} "$M.log" >seen
+	grep '"command":"prune","daily":true' seen
+	fails grep "secret place" seen
+}
+
+@test "an incomplete daily save says that it removes nothing, and names the pin" {
+	local pin
+	start
+	write_note one
+	pin=$M/pins/$(cid_of lost).json
+	echo '{"name":"lost film"}' >"$pin"
+	archive_do daily "$A"
+	wait_for 60 is_done
+	pinfs_stop "$M"
+	start
+	reported save_failed '.daily and .incomplete and .pins_missing == 1'
+	grep "remove no old snapshots.*'lost film'.*archive/heal" "$M/health/problems"
+	daily_says incomplete
+	rm "$pin"
+	set_day 1
+	wait_for 20 is_done
+	is_calm
+}
+
+@test "damage stays reported after a restart and a save, until a check or a prune passes" {
+	start
+	seq 20000 >"$M/files/photo"
+	archive_do save "$A"
+	printf X | dd of="$(archive_largest_pack "$A")" bs=1 seek=50000 conv=notrunc status=none
+	fails archive_do check "$A"
+	pinfs_stop "$M"
+	start
+	archive_do save "$A"
+	archive_do check "$(archive_value snapshot)"
+	reported archive_damaged
+	fails grep "secret place" "$M/health/problems" "$C/lmdb/last-save"
+	archive_do prune "$A"
+	is_calm
+}
+
+@test "a timer of one's own that has stopped is reported, also after a restart" {
+	local day
+	start
+	write_note one
+	for day in 0 1 2; do
+		set_day "$day"
+		archive_do save "$A"
+	done
+	pinfs_stop "$M"
+	set_day 13
+	start
+	reported backup_late '.daily | not'
+	echo backup_late >"$M/health/dismiss"
+	set_day 100
+	is_calm
+}
+
+@test "a daily disk that hangs stops neither other disks, nor commands, nor off, nor a stop" {
+	local hanging second peer
+	timers archive_cancel=100ms archive_ending=1s
+	# The search for leaks at the exit must suspend each thread, which one that waits for the disk prevents.
+	ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 start
+	write_note one
+	hanging=$BATS_TEST_TMPDIR/nas second=$(archive_folder second)
+	ln -s "$A" "$hanging"
+	archive_do daily "$hanging"
+	archive_do daily "$second"
+	wait_for 20 is_done "$hanging"
+	wait_for 20 is_done "$second"
+	# The mount of a suspended peer is a file system that does not answer.
+	pinfs_init "$(cfg 2)"
+	pinfs_start "$(mnt 2)" "$(cfg 2)" -o offline
+	kill -STOP "$(pid_of "$(mnt 2)")"
+	relink "$hanging" "$(mnt 2)/backup"
+	set_day 1
+	wait_for 20 is_done "$second"
+	wait_for 20 daily_says "does not answer"
+	archive_do check "$second"
+	refused busy archive_do save "$hanging"
+	why_says "does not answer"
+
+	stage "the backups continue when the disk answers"
+	relink "$hanging" "$A"
+	kill -CONT "$(pid_of "$(mnt 2)")"
+	wait_for 20 archive_do check "$hanging"
+	set_day 2
+	wait_for 20 is_done "$hanging"
+	wait_for 20 is_done "$second"
+
+	stage "off and a stop do not wait for the disk"
+	kill -STOP "$(pid_of "$(mnt 2)")"
+	relink "$hanging" "$(mnt 2)/other"
+	set_day 3
+	wait_for 20 daily_says "looking for the disk\|does not answer"
+	archive_do daily off
+	peer=$(pid_of "$M")
+	pinfs_stop "$M"
+	wait "$peer"
+}
+
+@test "the setting makes daily backups without a mount, and a path that it cannot use is a problem" {
+	local peer
+	start
+	write_note one
+	pinfs_stop "$M"
+	CLUSTER_FUSE_DAILYARCHIVES=$A "$PINFS" -f --no-mount -o "config=$C" >>"$M.log" 2>&1 3>&- &
+	peer=$!
+	wait_for 20 compgen -G "$A/daily-*/*Z.car" || { stop_pid "$peer" && false; }
+	stop_pid "$peer"
+
+	config_set "$C" '.fuse.daily_archives = [$a, $a + "/typo"]' --arg a "$A"
+	start
+	wait_for 20 reported daily_failed .refused
+	daily_says "error: .*typo"
+	wait_for 20 is_done
+	fails grep "secret place" "$M/health/problems" "$M/config/service.json" "$M.log"
+}
