@@ -167,7 +167,7 @@ static void explain_loss(struct fetch *fetch, const struct hole *hole)
 	err_set(
 	    &obstacle, -EIO,
 	    "no machine has %s%s%s: heal or remove the files in status/damaged. Earlier versions "
-	    "lack them until they expire; see docs/recovery.md#an-incomplete-snapshot",
+	    "lack them until they expire; see docs/backup.md#an-incomplete-snapshot",
 	    hole->path_len > 0 ? "all of '" : "some of its blocks", path,
 	    hole->path_len > 0 ? "'" : "");
 	archive_save_suggest(fetch->save, &obstacle);

@@ -90,6 +90,13 @@ out while an upload is merely interrupted.
 If *cp* may be about to overwrite a file, its open first reads the whole source,
 and so fails also at damage that was not known.
 
+If the type of an entry is lost, *ls -l* shows question marks, and a file can
+replace it only if both names have the same extension.
+
+*ipfs-cluster-service* and *pinfs* before 0.3.0 copy no version that lacks a
+file, and cannot say which blocks they have. So after a loss, *sync* and the
+report can wait for such a peer until *pin_timeout*, although it runs.
+
 ## When the present version cannot be fetched
 
 A holder keeps its version of a folder, even beyond its expiry, until it has a
@@ -317,6 +324,9 @@ subfolders that have not changed since they were first stored. Kubo, its gateway
 and builds before 0.2.0 read these versions as usual. Stamps contain no names of
 peers or machines.
 
+Files that you copy out and back normally get other CIDs. Of a pin that is no
+file or folder, such as a dag-cbor tree, such a copy has only the root block.
+
 # SEVERAL PEERS
 
 With *fuse.merge*, which *pinfs --init* sets, several peers can work in one
@@ -390,6 +400,10 @@ If the first block of a version is lost, a holder stores its last readable
 version again. If the holder has had that block, it waits until the readable
 version expires. The lost version stays as _NAME~abcd1234_.
 All of this needs *fuse.merge*.
+
+Unstored changes outlive the version that they were made on, and move onto the
+present one. A file that was changed only in part, and whose other bytes are
+gone, is reported as unfinished.
 
 ## When changes of other peers appear
 

@@ -99,7 +99,8 @@ files of that user.
 
 *--no-mount*
 	Run only with the HTTP interfaces and the web page, for places where FUSE
-	is not permitted. The backups of _archive/_ need a mount.
+	is not permitted. Backups then need *fuse.daily_archives*, since the
+	commands of _archive/_ need a mount.
 
 *--check*
 	Check all that a start with the same options needs, and print a line for
@@ -188,6 +189,10 @@ in an existing _service.json_.
 	Reject the changes of this peer's users, in the mount with EROFS. With
 	*offline,ro*, *pinfs* also works on a read-only disk or copy, and writes
 	nothing there.
+
+	If it or *--export* has to read _store-copy_ on a read-only disk, it needs
+	room for that in *TMPDIR*, _/var/tmp_, _/tmp_ or _/dev/shm_. Otherwise it
+	warns, and shows pins that can be a day older.
 
 *-o fresh*
 	Ignore the store of *ipfs-cluster-service* until it changes again.
@@ -448,6 +453,8 @@ refused or fails for another reason is only a problem of the scrub.
 pins that Kubo has lost, also those of its history. If it cannot, the collection
 fails. After a loss, automatic collections wait until you dismiss the problem
 _kubo_lost_pins_, because your own pins in that Kubo may be lost too.
+A corrupt _datastore_ of a Kubo that *pinfs* has created and started is renamed
+to _datastore.damaged.N_, but not while the pinset is missing.
 
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in
 _files/_ fails with EIO, and the changes stay in the log. That lasts, also after
@@ -456,9 +463,23 @@ _health/problems_ reports damaged ones, repair the disk, and run *ipfs repo
 verify --drop*, which deletes all damaged blocks of the repository. *pinfs* then
 stores or fetches them again.
 
+*Damaged pins.* Each pin in _data.mdb_ has checksums, which each read, each
+start, the scrub and *--check* verify. A damaged pin is restored from the
+history, raft's log, _store-copy_, or another peer with *pinfs* 0.3 or later. If
+no source has it, pin it again, in raft mode on another member. Until then, or
+until you dismiss the report, a raft member does not shorten its log.
+
+*Restored peers.* You can copy the configuration folder while the peer runs; the
+exit status 24 of *rsync* is then harmless. A restored peer gets the later
+changes from the others, including its own, and removes none. A snapshot of a
+virtual machine with its memory is safe too. But restart *pinfs* before you
+write if the peer had no connection at the snapshot, or if you have set several
+connected machines back to one instant. Upgrade a build before 0.2.0 before you
+set a peer back.
+
 *Full or failing disk.* Changes fail with ENOSPC or EIO. On a full disk, reading
 works, and normally so does a restart. If _lmdb/data.mdb_ cannot be read, or its
-meta page cannot be written, *pinfs* exits with 1. See _docs/recovery.md_.
+meta page cannot be written, *pinfs* exits with 1. See _docs/repair.md_.
 
 # ENVIRONMENT
 
@@ -592,6 +613,12 @@ pinset, without secrets. Its name is _pinfs-pins-ID.json_, with the beginning of
 _store-id_ as ID, and *pinfs* never deletes it. If the configuration folder is
 lost, a new peer without pins prints the command that imports the newest such
 file.
+
+A change is written within seconds. The next one then waits for a minute plus
+100 seconds per MB of the dump (about 2500 pins), and at most for a day. A stop
+writes a dump of up to 8 MB too. An offline or read-only peer writes none, and
+neither does one whose disk is nearly full. A peer that is restored from a
+backup keeps a newer dump, and logs its name.
 
 # EXAMPLES
 

@@ -1,15 +1,48 @@
 #!/usr/bin/env bats
-# The script of "A nightly backup" in docs/recovery.md works as it is printed. user_install.bats runs it by its timer.
+# The script for nightly backups that the manual of 0.3.0 printed keeps working, because users have installed it.
 load lib/common
 load lib/archive
-load lib/manual
+
+# nightly_script: prints that script.
+nightly_script() {
+	cat <<'EOF'
+#!/bin/bash
+# Usage: pinfs-backup ARCHIVE MOUNT
+set -euo pipefail
+shopt -s extglob
+archive=$1 mount=$2 days=30 months=12
+
+fail() { echo "pinfs-backup: $1" >&2; exit 1; }
+run() { echo "$archive" > "$mount/archive/$1" || fail "$(head -n 1 "$mount/why")"; }
+
+test -d "$archive/packs" || fail "$archive has no packs/; is its disk mounted?"
+test -e "$mount/health/ready" || fail "pinfs does not run at $mount"
+run save
+
+cd "$archive"
+snapshots=(????-??-??T??-??-??Z?(.incomplete).car)
+first_day=$(printf '%.10s\n' "${snapshots[@]}" | uniq | tail -n "$days" | sed -n 1p)
+first_month=$(printf '%.7s\n' "${snapshots[@]}" | uniq | tail -n "$months" | sed -n 1p)
+kept_month=
+for name in "${snapshots[@]}"; do
+    day=${name:0:10} month=${name:0:7}
+    [[ $day < $first_day ]] || break
+    if [[ $month < $first_month || $month == "$kept_month" ]]; then
+        rm -v "$name"
+    elif [[ $name != *.incomplete.car ]]; then
+        kept_month=$month
+    fi
+done
+run prune
+EOF
+}
 
 setup_file() {
 	journey_begin
 	have_kubo || return 0
 	kubo_start
 	daemon_fresh
-	printed_file docs/recovery.md .local/bin/pinfs-backup >"$BATS_FILE_TMPDIR/pinfs-backup"
+	nightly_script >"$BATS_FILE_TMPDIR/pinfs-backup"
 	chmod +x "$BATS_FILE_TMPDIR/pinfs-backup"
 	echo hello >"$M/files/note"
 	sync "$M/files/"

@@ -21,8 +21,8 @@ configure() {
 	printf '%s\n' 'Name: lmdb' 'Description: a later one' 'Version: 1.0.0' 'Libs: -llmdb' \
 		"Cflags: -I$BATS_TEST_TMPDIR" >"$BATS_TEST_TMPDIR/lmdb.pc"
 	PKG_CONFIG_PATH=$BATS_TEST_TMPDIR configure
-	[[ $output == *"pinfs needs LMDB 0.9"*'"Another version of LMDB" in docs/recovery.md'* ]]
-	grep -q '^#.*Another version of LMDB' "$project/docs/recovery.md"
+	[[ $output == *"pinfs needs LMDB 0.9"*'"Another version of LMDB" in docs/repair.md'* ]]
+	grep -q '^#.*Another version of LMDB' "$project/docs/repair.md"
 }
 
 @test "only invalid C stops the build of a user, and no warning" {

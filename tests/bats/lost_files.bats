@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Files whose blocks are gone from the only Kubo: docs/recovery.md, "Missing files".
+# Files whose blocks are gone from the only Kubo: docs/repair.md, "Missing files".
 load lib/common
 load lib/http
 load lib/ipfs

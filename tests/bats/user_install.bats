@@ -3,7 +3,6 @@
 # the machine. The user's instance of systemd is real; loginctl, which needs a booted system, is a script.
 # bats file_tags=root
 load lib/common
-load lib/manual
 load lib/source
 
 setup() {
@@ -117,36 +116,27 @@ main_pid() {
 	[ -d "$home/.ipfs/blocks" ]
 }
 
-@test "the timer of the manual catches up on a missed backup at boot, and the services of a new peer restore it" {
-	local archive="$BATS_TEST_TMPDIR/usb disk" file
+@test "the service makes daily backups and remembers them after a boot, and the services of a new peer restore them" {
+	local archive="$BATS_TEST_TMPDIR/usb disk"
 	skip_without_kubo
 	ln -sf "$peers_bin/ipfs" "$BATS_TEST_TMPDIR/bin/ipfs"
 	install -d -o user "$archive"
 	boot
 	as user "$source/run" --install
-	as user sh -ec "echo first >~/pinfs/files/note; echo '$archive' >~/pinfs/archive/save"
+	as user sh -ec "echo first >~/pinfs/files/note; echo '$archive' >~/pinfs/archive/daily"
+	wait_for 60 compgen -G "$archive/*Z.car"
 
-	stage "the files and the commands of the manual make a second snapshot"
-	for file in .local/bin/pinfs-backup .config/systemd/user/pinfs-backup.{service,timer}; do
-		printed_file docs/recovery.md "$file" | sed "s,/mnt/usb/pinfs,$archive," | as user tee "$home/$file" >/dev/null
-	done
-	sed -n '/^### A nightly backup/,/^### / s/^alice\$ //p' "$project/docs/recovery.md" | as user bash -e
-	[ "$(compgen -G "$archive/*Z.car" | wc -l)" -ge 2 ]
-
-	stage "the machine is off for two nights"
-	as user sh -ec 'echo second >~/pinfs/files/note'
+	stage "the machine is restarted"
 	stop_pid "$manager"
-	rm "$archive"/*.car
-	touch -c -d '2 days ago' "$home/.local/share/systemd/timers/stamp-pinfs-backup.timer"
 	boot
-	wait_for 60 as user jq -e '.command == "prune" and .state == "done"' "$home/pinfs/archive/result"
+	wait_for 60 as user grep -F "$archive" "$home/pinfs/archive/daily"
 
 	stage "the peer and its content are lost"
-	as user systemctl --user stop pinfs-backup.timer pinfs pinfs-kubo
+	as user systemctl --user stop pinfs pinfs-kubo
 	rm -r "$home"/{.ipfs-cluster,.ipfs,.local/share/pinfs}
 	as user "$home/.local/bin/pinfs" --init
 	as user systemctl --user start pinfs
-	as user sh -ec "echo '$archive' >~/pinfs/archive/restore; grep -x second ~/pinfs/files/note"
+	as user sh -ec "echo '$archive' >~/pinfs/archive/restore; grep -x first ~/pinfs/files/note"
 }
 
 @test "./run --install leaves a running ./run alone, and names the commands for what it could not do" {

@@ -106,7 +106,7 @@ dump_is_current() {
 	wait_for 30 gone "$(pid_of "$(home alice)")"
 	lose_folder
 	grep "the newest of 2 dumps" "$(terminal alice)"
-	page_open docs/recovery.md "The configuration folder is lost"
+	page_open docs/repair.md "The configuration folder is lost"
 	type_rest
 	is_back photos letters notes
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
-# The procedures of docs/machines.md, recovery.md and raft.md work as they are printed, on machines with the default
-# configuration and with folders in files/. lib/examples.bash reads them from the pages, and compares their output.
+# The procedures of docs/machines.md, backup.md, restore.md, repair.md and raft.md work as they are printed, on machines
+# with the default configuration and with folders in files/. lib/examples.bash reads them from the pages, and compares
+# their output.
 # shellcheck disable=SC2154,SC2016,SC2034 # The libraries set and read these variables, and the shells of the users expand the commands.
 # bats file_tags=root,long
 load ../bats/lib/common
@@ -73,29 +74,64 @@ forget() {
 	at "$1" 'rm -r ~/.ipfs-cluster ~/.ipfs ~/.local/share/pinfs'
 }
 
+# date_snapshot DAY: gives the snapshot that was saved last the name that the examples have for that day of December.
+date_snapshot() {
+	at alice "mv \"\$(jq -r .snapshot ~/pinfs/archive/result)\" $disks/usb/pinfs/2026-12-$1T03-00-00Z.car"
+}
+
+# save_on DAY: saves by hand, and names the snapshot after that day.
+save_on() {
+	at alice "mkdir -p $disks/usb/pinfs; echo $disks/usb/pinfs >~/pinfs/archive/save"
+	date_snapshot "$1"
+}
+
+@test "one command turns on daily backups, and three get a file back on a machine with only the program and the disk" {
+	start alice ./run ''
+	at alice 'mkdir ~/pinfs/files/docs; echo draft >~/pinfs/files/docs/tax.txt'
+	follow backup.md "Back up every day"
+	at alice "grep -F $disks/usb/pinfs ~/pinfs/archive/daily; echo off >~/pinfs/archive/daily
+		mv $disks/usb/pinfs/{*Z,2026-12-23T03-00-00Z}.car; echo final >~/pinfs/files/docs/tax.txt"
+	follow backup.md "Save by hand"
+	date_snapshot 24
+	at alice 'rm ~/pinfs/files/docs/tax.txt'
+	save_on 25
+
+	forget alice
+	install_pinfs alice
+	follow restore.md "One file"
+	prints alice 'cat ~/tax.txt' final
+	at alice 'test ! -e ~/.ipfs-cluster; test ! -e ~/.ipfs'
+}
+
 @test "an archive brings back a folder, a pin, the files before ransomware, and a whole cluster" {
 	two_machines
+	install_pinfs alice
 	at alice 'touch ~/pinfs/pins/bafkqablimvwgy3y.json'
-	follow recovery.md Backup
-	follow recovery.md "Check an archive"
+	save_on 24
+	follow backup.md "Check an archive"
 
 	at alice 'cd ~/pinfs; rm -r files/photos pins/bafkqablimvwgy3y.json; sync files/; rm -r files/photos~versions; cd'
 	wait_for 30 prints bob 'ls ~/pinfs/files/' ''
-	follow recovery.md "Restore one folder or pin"
+	follow restore.md "A folder or a pin"
+	at alice "${commands[0]/photos/bafkqablimvwgy3y}"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 
 	stage "the files are encrypted, their versions end, and a later snapshot has only the damage"
-	at bob 'echo ENCRYPTED >~/pinfs/files/photos/hello.txt; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
+	at bob 'echo YOUR FILES ARE ENCRYPTED >~/pinfs/files/photos/hello.txt; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
 	wait_for 30 at alice 'grep ENCRYPTED ~/pinfs/files/photos/hello.txt; test ! -e ~/pinfs/files/photos~versions'
-	at alice "echo $disks/usb/pinfs >~/pinfs/archive/save"
-	follow recovery.md "Ransomware that is noticed late"
+	save_on 25
+	page_open docs/restore.md "Ransomware that is noticed late"
+	type_until 'bash ~/set-back'
+	wait_for 30 at alice 'grep photos ~/pinfs/health/problems'
+	type_rest
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 
 	wait_for 30 at alice 'echo 1 photos >~/pinfs/status/copies'
-	at alice "echo $disks/usb/pinfs >~/pinfs/archive/save; rm \"\$SNAPSHOT\"; jq .cid ~/pinfs/archive/dump >~/saved"
-	follow recovery.md "Remove old snapshots"
-	follow recovery.md "Carry an archive further"
+	save_on 26
+	at alice "rm $disks/usb/pinfs/2026-12-24*.car; jq .cid ~/pinfs/archive/dump >~/saved"
+	follow backup.md "Which snapshots stay"
+	follow backup.md "Keep a copy elsewhere"
 
 	stage "all machines and the first disk are lost"
 	forget alice
@@ -103,12 +139,12 @@ forget() {
 	rm -r "$disks/usb"
 	mv "$disks/nas" "$disks/usb"
 	at alice 'ipfs init --empty-repo --profile=autoconf-off,test'
-	follow recovery.md "Open an archive without pinfs"
+	follow restore.md "Open an archive without pinfs"
 	prints alice 'cat ~/photos/hello.txt; rm -r ~/.ipfs' hello
 
 	page_open docs/machines.md "A second machine"
 	type_until mkdir
-	follow recovery.md "Restore to a new cluster"
+	follow restore.md Everything
 	at alice 'jq .cid ~/pinfs/state/export | diff ~/saved -'
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 has_copies bob 1/1 photos
@@ -119,12 +155,12 @@ forget() {
 	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
 	join carol
 	store_only_on carol photos
-	follow recovery.md Backup
+	save_on 24
 	wait_for 30 at alice 'ipfs repo gc'
 	stop carol
 	at alice 'echo carol-pc >~/pinfs/peers/remove'
 	has_copies alice 0/1 photos
-	follow recovery.md "Folders that have lost all copies"
+	follow repair.md "Folders that have lost all copies"
 	wait_for 30 has_copies alice 1/1 photos
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 
@@ -135,23 +171,24 @@ forget() {
 	at alice 'rm -r ~/.ipfs ~/.local/share/pinfs'
 	start alice ./run ''
 	wait_for 30 has_copies alice 0/1 photos
-	page_open docs/recovery.md "Restore one folder or pin"
-	type_until archive/check
-	at alice 'jq -r ".earlier[].command" ~/pinfs/archive/result | bash; sync ~/pinfs/files/'
+	page_open docs/restore.md "A folder or a pin"
+	type_next
+	wait_for 30 at alice 'grep -F "archive=" ~/pinfs/health/problems'
+	at alice "${commands[-1]} | bash; sync ~/pinfs/files/"
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 }
 
 @test "a dump and a copy of the files are restored to their cluster and to a new one" {
 	two_machines
 	at alice 'touch ~/pinfs/pins/bafkqablimvwgy3y.json'
-	follow recovery.md "Without an archive"
+	follow backup.md "Without an archive"
 
 	at alice 'rm ~/pinfs/files/photos/hello.txt; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
-	follow recovery.md "Restore files"
+	follow restore.md "Restore files"
 	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
 
 	at alice 'rm ~/pinfs/pins/bafkqablimvwgy3y.json; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
-	follow recovery.md "Restore the pinset"
+	follow restore.md "Restore the pinset"
 	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 
@@ -160,17 +197,17 @@ forget() {
 	forget bob
 	page_open docs/machines.md "A second machine"
 	type_until mkdir
-	follow recovery.md "From the backup of the files"
+	follow restore.md "From the backup of the files"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 }
 
 @test "a folder that is lost with all its versions returns from the backup" {
 	two_machines
-	follow recovery.md "Without an archive"
+	follow backup.md "Without an archive"
 	at alice 'rm -r ~/pinfs/files/photos; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
 	wait_for 30 prints bob 'ls ~/pinfs/files/' ''
-	follow recovery.md "Restore files"
+	follow restore.md "Restore files"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 }
 
@@ -179,11 +216,11 @@ forget() {
 	timers heal=1s
 	start alice ./run ''
 	at alice 'mkdir ~/pinfs/files/photos; echo hello >~/pinfs/files/photos/hello.txt'
-	follow recovery.md Backup
+	save_on 24
 	wait_for 30 has_copies alice 1/1 photos
 	block=$(at alice 'ipfs refs "$(cat ~/pinfs/files/photos~stored)"')
 	python3 "$project/tests/interop/lib/blocks.py" damage "$(home alice)/.ipfs" <<<"flipped $block"
-	follow recovery.md "Damaged content"
+	follow repair.md "Damaged content"
 	prints alice "ipfs cat $block" hello
 }
 
@@ -195,7 +232,7 @@ forget() {
 		echo second >hello.txt; touch -hd 2020-02-02 ./* .; cd
 		rsync -a ~/original/photos ~/pinfs/files/; sync ~/pinfs/files/'
 	start alice "$(at bob 'tail -n 1 ~/pinfs/peers/invite') --on-demand" 'Joined: ...'
-	follow recovery.md "Leave with ordinary files"
+	follow installing.md "Leave with ordinary files"
 	forget alice
 	diff <(at bob "cd ~/original; $listing") <(at alice "cd ~/my-files; $listing")
 	diff -r "$(home bob)/original" "$(home alice)/my-files"
@@ -225,8 +262,8 @@ forget() {
 	wait_for 30 at alice 'grep "folders have vanished" ~/pinfs/health/problems'
 	stop bob
 
-	stage "recovery.md: Set all folders back in time"
-	page_open docs/recovery.md "Set all folders back in time"
+	stage "restore.md: Set all folders back in time"
+	page_open docs/restore.md "Set all folders back in time"
 	[ "${#commands[@]}" -le 3 ]
 	# The number of times depends on the run, so the first output is not compared line by line.
 	at alice "${commands[0]} >~/states; grep ':hello\$' ~/states; grep ENCRYPTED ~/states; TIME=$time"
@@ -241,21 +278,21 @@ forget() {
 	wait_for 30 prints bob 'cat ~/pinfs/files/letters/2026/first.txt' dear
 }
 
-# commands_in_item TEXT: prints, in one line, the commands in the item of recovery.md that begins with the text.
+# commands_in_item TEXT: prints, in one line, the commands in the item of restore.md that begins with the text.
 commands_in_item() {
-	sed -n "/^- $1/,/\`\.\$/ { p; /\`\.\$/q }" "$project/docs/recovery.md" | grep -oE '`(rm|sync|mv) [^`]*' | tr -d '`' |
+	sed -n "/^- $1/,/\`\.\$/ { p; /\`\.\$/q }" "$project/docs/restore.md" | grep -oE '`(rm|sync|mv) [^`]*' | tr -d '`' |
 		paste -sd ';'
 }
 
 @test "a pin with a name is restored to a new cluster beside its copy, and the user keeps one of them" {
 	start alice ./run ''
 	at alice 'cd ~/pinfs; echo "{\"name\":\"hello\"}" >pins/bafkqablimvwgy3y.json; cd'
-	follow recovery.md "Without an archive"
+	follow backup.md "Without an archive"
 	choices=("$(commands_in_item "To keep the copy")" "$(commands_in_item "Keep the pin")")
 	for choice in 0 1; do
 		forget alice
 		start alice ./run ''
-		follow recovery.md "From the backup of the files"
+		follow restore.md "From the backup of the files"
 		wait_for 60 at alice 'grep "2 versions that cannot be merged" ~/pinfs/health/problems'
 		at alice "cd ~/pinfs; ${choices[choice]}; sync files/; diff -r ~/files-backup/ files/; cd"
 		wait_for 30 fails at alice 'grep merged ~/pinfs/health/problems'
@@ -338,12 +375,12 @@ as_neighbour() {
 	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
 	join carol
 	store_only_on carol photos
-	follow recovery.md "Without an archive"
+	follow backup.md "Without an archive"
 	wait_for 30 at alice 'ipfs repo gc'
 	stop carol
 	at alice 'echo carol-pc >~/pinfs/peers/remove'
 	has_copies alice 0/1 photos
-	page_open docs/recovery.md "Replace a folder that cannot be healed"
+	page_open docs/repair.md "Replace a folder that cannot be healed"
 	type_until '~versions'
 	wait_for 30 at alice 'jq -es "length > 0 and all(.name == \"photos\" and .earlier_version)" ~/pinfs/status/missing'
 	type_rest

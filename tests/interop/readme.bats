@@ -48,8 +48,14 @@ same_pinsets() {
 	stage "it is unpinned, and the restore brings it back"
 	type_until 'rm -r state'
 	at alice '[ ! -e "pins/$CID.json" ]'
-	type_until archive/save
+	type_until archive/daily
 	at alice 'cmp ~/pins.json state/export'
+
+	stage "the first daily backup has all pins, and its view ends with the unmount"
+	type_until fusermount3
+	at alice 'cmp ~/pins.json ~/old/*/pins.json'
+	type_next
+	wait_for 30 gone "$(pid_of "$(home alice).view")"
 
 	stage "the second machine stores the pin and the folder too"
 	type_rest

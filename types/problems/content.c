@@ -105,7 +105,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .when = "peers", .kind = REMEDY_SHOW_PEERS },
 		  { ". ", "If you have an archive, run `echo FOLDER > archive/heal`" },
 		  { ". ",
-		    "Otherwise see docs/recovery.md#missing-files", .unless = "path" },
+		    "Otherwise see docs/repair.md#missing-files", .unless = "path" },
 		  { ". ",
 		    "Otherwise remove what is missing, as with `{command}`, and copy it back with "
 		    "`cp -a` if you have a backup{if whole}, or an earlier version in "

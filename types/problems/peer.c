@@ -95,7 +95,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ". ",
 		    "Otherwise use archive/restore if you have a later archive, or look for a "
 		    "later dump among your backups, in backups/ and in Kubo's repository, as "
-		    "docs/recovery.md describes" },
+		    "docs/repair.md describes" },
 		  { ". ", "When you have checked the pins, end this report with: {command}",
 		    DISMISSES("pinset_went_back") } },
 	},

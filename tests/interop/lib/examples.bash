@@ -9,6 +9,7 @@
 # - A block of the language "sh" has commands of alice without prompts, and one of "text" the output of the last command.
 # - A command is repeated until it has that output only if its comment says "few seconds".
 # - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run.
+# - ./run -o archive=... gets another terminal. pid_of HOME.view prints its process ID.
 # - The shortened invitation of ./run --join stands for the one that a command has printed last.
 # - /mnt stands for $disks, in which alice can write to the folders usb and nas.
 
@@ -37,6 +38,11 @@ users_make() {
 	PATH=$path
 	disks=$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER-mnt
 	install -d -o "${account_of[alice]}" "$disks"/{usb,nas}
+}
+
+# install_pinfs WHO: puts the command pinfs into the PATH of the user.
+install_pinfs() {
+	ln -s "$PINFS" "$(home "$1")/bin/pinfs"
 }
 
 # entering WHO: sets $becoming to the words that run a command as that user, in the source folder.
@@ -80,9 +86,24 @@ start() {
 	wait_for 40 mounted "$(home "$1")/pinfs"
 }
 
-# stop WHO: ends ./run, if it runs.
+# has_view WHO: whether the view of an archive is mounted at ~/old.
+has_view() {
+	grep -qF " $(home "$1")/old fuse.pinfs-archive " /proc/self/mounts
+}
+
+# start_view WHO COMMAND: starts ./run for the view of an archive, and waits for its mount.
+start_view() {
+	local -a becoming
+	entering "$1"
+	"${becoming[@]}" bash -c "exec $2" >"$(home "$1").view.log" 2>&1 3>&- &
+	echo $! >"$(home "$1").view.pid"
+	wait_for 40 has_view "$1"
+}
+
+# stop WHO: ends ./run, if it runs, and a view that a failed example has left.
 stop() {
 	local pid
+	! has_view "$1" || fusermount3 -uz "$(home "$1")/old"
 	[ -e "$(home "$1").pid" ] || return 0
 	pid=$(pid_of "$(home "$1")")
 	rm "$(home "$1").pid"
@@ -96,6 +117,7 @@ type_command() {
 	echo "$1\$ $2"
 	case $2 in
 	./test*) [ -x "$project/test" ] ;;
+	'./run -o archive='*) start_view "$1" "$2" ;;
 	./run*) start "$1" "${2/pinfs1*.../${invitation:-}}" "$3" ;;
 	*)
 		printed=
