@@ -545,7 +545,11 @@ _lmdb/data.mdb_, _lmdb/lock.mdb_
 	This database has the pinset, its history, and the status of each pin.
 
 _lmdb/last-save_
-	This file has the time and the verdict of the last _archive/save_.
+	This file has the times and the verdict of the last saves to an archive, and
+	whether one is damaged.
+
+_lmdb/daily_
+	This file has the paths of _archive/daily_, and the days of their last runs.
 
 _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
 	The mount shows these under the same names. Older lines are in _audit.old_

@@ -91,7 +91,7 @@ relink() {
 	stage "a machine that was off catches up, but saves only once a day"
 	pinfs_stop "$M"
 	start
-	is_done
+	is_done "$A"
 	pinfs_stop "$M"
 	set_day 3
 	start
