@@ -71,13 +71,9 @@ static const char *type_of(const struct buf *start)
 
 /* The ETag of a file is its CID in quotes. Folders, links, and files with changes that are not
  * stored yet have none, and the text is empty. */
-struct etag {
-	char s[CID_TEXT_MAX + 3];
-};
-
-static struct etag etag_of(const struct client_entry *entry)
+static struct files_etag etag_of(const struct client_entry *entry)
 {
-	struct etag etag = { "" };
+	struct files_etag etag = { "" };
 
 	if (S_ISREG(entry->mode) && cid_defined(&entry->cid))
 		snprintf(etag.s, sizeof(etag.s), "\"%s\"", cid_text(&entry->cid).s);
@@ -85,7 +81,7 @@ static struct etag etag_of(const struct client_entry *entry)
 }
 
 /* Returns whether the value of If-Match or If-None-Match is "*", or lists @etag. */
-static bool lists_etag(const char *list, const struct etag *etag, bool accepts_weak)
+static bool lists_etag(const char *list, const struct files_etag *etag, bool accepts_weak)
 {
 	if (strcmp(list, "*") == 0)
 		return true;
@@ -96,12 +92,11 @@ static bool lists_etag(const char *list, const struct etag *etag, bool accepts_w
 }
 
 /* Adds the ETag to the reply, and sets the status 304 if the client has the content already.
- * Returns 0 or -errno. Call it only if the client may read @entry. */
-static int check_conditions(struct job *job, const struct client_entry *entry)
+ * Returns 0 or -errno. Call it only if the client may read the content. */
+static int check_conditions(struct job *job, struct files_etag etag)
 {
 	const char *match = job->conditions[JOB_IF_MATCH];
 	const char *none_match = job->conditions[JOB_IF_NONE_MATCH];
-	const struct etag etag = etag_of(entry);
 
 	if (match && !lists_etag(match, &etag, false)) {
 		job->status = 412;
@@ -122,24 +117,43 @@ static bool wants_no_body(const struct job *job)
 
 /* Returns the value of the header Range, or NULL if the whole file must be sent. A client that
  * resumes the download of another content gets the whole file. */
-static const char *wanted_range(const struct job *job, const struct client_entry *file)
+static const char *wanted_range(const struct job *job, const struct files_etag *etag)
 {
 	const char *known = job->conditions[JOB_IF_RANGE];
-	const struct etag etag = etag_of(file);
 
-	if (wants_no_body(job) || (known && (!etag.s[0] || strcmp(known, etag.s) != 0)))
+	if (wants_no_body(job) || (known && (!etag->s[0] || strcmp(known, etag->s) != 0)))
 		return NULL;
 	return job->conditions[JOB_RANGE];
 }
 
 /* ---- files ---- */
 
-static int send_range(struct job *job, struct content_open *open, uint64_t offset, uint64_t length,
-		      struct buf *bytes)
+/* A file of files/, or of a pin. */
+struct open_file {
+	struct files_source source; /* must be first */
+	struct content_open *open;
+};
+
+static int read_open_file(struct job *job, const struct files_source *source, uint64_t offset,
+			  size_t n, struct buf *ret)
+{
+	const struct open_file *file = (const struct open_file *)(const void *)source;
+
+	return client_read(&job->client, file->open, offset, n, ret);
+}
+
+static int open_file(struct job *job, const struct client_entry *entry, struct open_file *ret)
+{
+	ret->source = (struct files_source){ entry->size, etag_of(entry), read_open_file };
+	return client_open(&job->client, entry, &ret->open);
+}
+
+static int send_range(struct job *job, const struct files_source *source, uint64_t offset,
+		      uint64_t length, struct buf *bytes)
 {
 	while (length > 0) {
-		int r = client_read(&job->client, open, offset,
-				    length < READ_BYTES ? (size_t)length : READ_BYTES, bytes);
+		int r = source->read(job, source, offset,
+				     length < READ_BYTES ? (size_t)length : READ_BYTES, bytes);
 
 		if (r == 0 && bytes->len == 0)
 			r = err_set(&job->client.error, -ESTALE,
@@ -156,9 +170,9 @@ static int send_range(struct job *job, struct content_open *open, uint64_t offse
 
 /* Reads the header Range: "bytes=FIRST-LAST", "bytes=FIRST-" or "bytes=-LENGTH". Other forms are
  * ignored, as in RFC 9110. Media players need ranges to seek, and on iPhones to play at all. */
-static int choose_part(struct job *job, const struct client_entry *file, uint64_t *ret_first)
+static int choose_part(struct job *job, const struct files_source *file, uint64_t *ret_first)
 {
-	const char *range = wanted_range(job, file);
+	const char *range = wanted_range(job, &file->etag);
 	const uint64_t size = file->size;
 	uint64_t first, last = size - 1;
 	char value[80], *end;
@@ -190,25 +204,31 @@ static int choose_part(struct job *job, const struct client_entry *file, uint64_
 	return headers_add(&job->headers, "Content-Range", value);
 }
 
-static int send_file(struct job *job, const struct client_entry *file, struct buf *bytes)
+static int send_source(struct job *job, const struct files_source *source, struct buf *bytes)
 {
-	struct content_open *open;
 	uint64_t first = 0;
-	int r = client_open(&job->client, file, &open);
+	int r = check_conditions(job, source->etag);
+
+	if (r == 0)
+		r = choose_part(job, source, &first);
+	if (r == 0)
+		r = source->read(job, source, 0, START_BYTES, bytes);
+	if (r < 0)
+		return r;
+	job->type = type_of(bytes);
+	return wants_no_body(job) ? job_send(job, bytes)
+				  : send_range(job, source, first, job->length, bytes);
+}
+
+static int send_file(struct job *job, const struct client_entry *entry, struct buf *bytes)
+{
+	struct open_file file;
+	int r = open_file(job, entry, &file);
 
 	if (r < 0)
 		return r;
-	r = check_conditions(job, file);
-	if (r == 0)
-		r = choose_part(job, file, &first);
-	if (r == 0)
-		r = client_read(&job->client, open, 0, START_BYTES, bytes);
-	if (r == 0) {
-		job->type = type_of(bytes);
-		r = wants_no_body(job) ? job_send(job, bytes)
-				       : send_range(job, open, first, job->length, bytes);
-	}
-	client_close(&job->client, open);
+	r = send_source(job, &file.source, bytes);
+	client_close(&job->client, file.open);
 	return r;
 }
 
@@ -218,7 +238,7 @@ static int send_link(struct job *job, const struct client_entry *link, struct bu
 	int r = client_readlink(&job->client, link, bytes);
 
 	if (r == 0)
-		r = check_conditions(job, link);
+		r = check_conditions(job, etag_of(link));
 	job->type = "text/plain; charset=utf-8";
 	return r < 0 ? r : job_send(job, bytes);
 }
@@ -233,14 +253,14 @@ static int archive_entry(struct job *job, const struct client_entry *entry, cons
 				    .size = entry->size,
 				    .mtime_s = clock_timespec(entry->mtime_ns).tv_sec };
 	struct buf target = BUF_INIT(0);
-	struct content_open *open = NULL;
+	struct open_file file = { .open = NULL };
 	int r = 0;
 
 	if (S_ISLNK(entry->mode)) {
 		r = client_readlink(&job->client, entry, &target);
 		header.target = (const char *)target.data;
 	} else if (S_ISREG(entry->mode)) {
-		r = client_open(&job->client, entry, &open);
+		r = open_file(job, entry, &file);
 	}
 	if (r < 0)
 		goto out;
@@ -248,16 +268,16 @@ static int archive_entry(struct job *job, const struct client_entry *entry, cons
 	if (r < 0)
 		goto out;
 	r = job_send(job, bytes);
-	if (r < 0 || !open) /* Only regular files have content. */
+	if (r < 0 || !file.open) /* Only regular files have content. */
 		goto out;
-	r = send_range(job, open, 0, entry->size, bytes);
+	r = send_range(job, &file.source, 0, entry->size, bytes);
 	if (r < 0)
 		goto out;
 	/* These zeros are sent with the next header. */
 	r = tar_write_padding(bytes, entry->size);
 out:
-	if (open)
-		client_close(&job->client, open);
+	if (file.open)
+		client_close(&job->client, file.open);
 	buf_deinit(&target);
 	return r;
 }
@@ -293,7 +313,7 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 
 	job->type = "application/x-tar";
 	if (r == 0)
-		r = check_conditions(job, folder);
+		r = check_conditions(job, etag_of(folder));
 	if (r == 0)
 		r = client_check_repeats(&job->client, folder, FIRST_CHECK_STEPS);
 	if (r < 0)
@@ -376,6 +396,17 @@ int files_download(struct job *job, const struct client_entry *entry, const char
 		r = send_link(job, entry, &bytes);
 	else
 		r = send_file(job, entry, &bytes);
+	buf_deinit(&bytes);
+	return r;
+}
+
+int files_send(struct job *job, const struct files_source *source, const char *name)
+{
+	struct buf bytes = BUF_INIT(0);
+	int r = add_headers(job, name, false);
+
+	if (r == 0)
+		r = send_source(job, source, &bytes);
 	buf_deinit(&bytes);
 	return r;
 }

@@ -55,7 +55,7 @@ void files_set_time(json_t *object, const char *key, int64_t unix_s)
 		json_object_set_new(object, key, json_stringn(text, sizeof(text)));
 }
 
-static const char *type_name(mode_t mode)
+const char *files_type_name(mode_t mode)
 {
 	if (S_ISDIR(mode))
 		return "folder";
@@ -70,7 +70,7 @@ json_t *files_describe(struct job *job, const struct client_entry *entry)
 	    entry->is_guess || client_may(client, entry, is_folder ? R_OK | X_OK : R_OK);
 	const bool is_writable = is_folder && job->may_write && !entry->is_read_only &&
 				 client_may(client, entry, W_OK | X_OK);
-	json_t *object = json_pack("{ss,sb,sb}", "type", type_name(entry->mode), "readable",
+	json_t *object = json_pack("{ss,sb,sb}", "type", files_type_name(entry->mode), "readable",
 				   is_readable, "writable", is_writable);
 	struct buf target = BUF_INIT(0);
 

@@ -53,6 +53,9 @@ bool files_is_gap(int error);
  * Returns NULL if out of memory. */
 json_t *files_describe(struct job *job, const struct client_entry *entry);
 
+/* Returns "folder", "link" or "file" for the type in @mode. */
+const char *files_type_name(mode_t mode);
+
 /* Sets @key in @object to the time @unix_s as RFC 3339 text. Does nothing if the time is out of
  * range. */
 void files_set_time(json_t *object, const char *key, int64_t unix_s);
@@ -99,7 +102,34 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 int files_read_rewind_time(struct job *job, const char *parameter, const char *by_default,
 			   int64_t *ret_ms);
 
+/* ---- find.c ---- */
+
+/* Replaces the content of @ret by @text without case and accents, as a C string. Returns 0 or
+ * -errno. Any thread may call it. */
+int files_fold(struct buf *ret, const char *text);
+
+/* Returns whether @text has words, and @name contains them all. Both are results of files_fold. Any
+ * thread may call it. */
+bool files_has_all_words(const struct buf *name, const char *text);
+
 /* ---- download.c ---- */
+
+/* The value of the header ETag, with its quotes, or "". */
+struct files_etag {
+	char s[CID_TEXT_MAX + 3];
+};
+
+/* A file that a download reads. */
+struct files_source {
+	uint64_t size;
+	struct files_etag etag;
+	/* Replaces the content of @ret by up to @n bytes at @offset. Returns 0 or -errno. */
+	int (*read)(struct job *job, const struct files_source *source, uint64_t offset, size_t n,
+		    struct buf *ret);
+};
+
+/* Sends @source as files_download sends a file, with the same headers. Returns 0 or -errno. */
+int files_send(struct job *job, const struct files_source *source, const char *name);
 
 /*
  * Sends @entry as a download with the file name @name:

@@ -25,7 +25,7 @@ struct search {
 	const char *stopped; /* the limit that was reached, or NULL */
 };
 
-static int fold(struct buf *ret, const char *text)
+int files_fold(struct buf *ret, const char *text)
 {
 	int r;
 
@@ -34,8 +34,7 @@ static int fold(struct buf *ret, const char *text)
 	return r < 0 ? r : buf_terminate(ret);
 }
 
-/* Returns whether @text has words, and @name contains them all. */
-static bool has_all_words(const struct buf *name, const char *text)
+bool files_has_all_words(const struct buf *name, const char *text)
 {
 	size_t n = 0;
 
@@ -75,14 +74,14 @@ static int visit(struct job *job, struct search *search)
 {
 	struct client_walk *walk = &search->walk;
 	const char *text = (const char *)search->text.data;
-	int r = walk->path.len < PATH_MAX ? fold(&search->name, walk->name) : -ENAMETOOLONG;
+	int r = walk->path.len < PATH_MAX ? files_fold(&search->name, walk->name) : -ENAMETOOLONG;
 
 	if (r < 0)
 		return r;
 	search->searched++;
 	if (strstr((const char *)search->name.data, text))
 		r = add_match(job, search, true);
-	else if (has_all_words(&search->name, text))
+	else if (files_has_all_words(&search->name, text))
 		r = add_match(job, search, false);
 	if (r < 0 || search->stopped)
 		return r;
@@ -122,7 +121,7 @@ static int reply_found(struct job *job)
 				 .scattered = json_array() };
 	struct buf path = BUF_INIT(0);
 	struct client_entry folder;
-	int r = fold(&search.text, http_query_given(&job->query, "text", ""));
+	int r = files_fold(&search.text, http_query_given(&job->query, "text", ""));
 
 	if (r == 0 && search.text.len == 0)
 		r = err_set(&job->client.error, -EINVAL,
