@@ -27,7 +27,8 @@ struct http_front_options {
 	/* Gives the web page access to the mount's folder files/. Its tree must live until
 	 * http_front_stop. */
 	struct folders *folders;
-	struct archive *archive; /* HTTP only reports the last save, and starts no command. */
+	/* HTTP reports the last save, and reads the daily archives. It starts no command. */
+	struct archive *archive;
 	/* The configuration folder. Relative paths of TLS files and access logs start there. */
 	const char *folder;
 	/* The settings of each interface. NULL disables the interface. */

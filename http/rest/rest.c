@@ -95,6 +95,8 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/invitation", web_post_invitation },
 	{ "GET", "/web/sharing", web_get_sharing },
 	{ "GET", "/web/saves", web_get_saves },
+	{ "GET", "/web/archive?n|path|list|after|text", web_get_archive, HTTP_SELECTS },
+	{ "HEAD", "/web/archive?n|path|list|after|text", web_get_archive, HTTP_SELECTS },
 	{ "GET", "/web/backups", web_get_backups, HTTP_BACKUP },
 	{ "POST", "/web/backups", web_post_backup, HTTP_BACKUP },
 	{ "GET", "/web/changes?limit|before", web_get_changes, HTTP_LISTS | HTTP_BACKUP },

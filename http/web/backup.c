@@ -55,9 +55,11 @@ void web_get_saves(struct http_request *rq)
 {
 	const struct archive_saves saves = archive_saves(rq->front->opt.archive);
 
-	http_reply_value(rq, json_pack("{s:o,s:o,s:s}", "complete", time_or_null(saves.complete_ms),
-				       "attempt", time_or_null(saves.attempt_ms), "verdict",
-				       archive_state_name(saves.verdict)));
+	http_reply_value(rq,
+			 json_pack("{s:o,s:o,s:s,s:I}", "complete", time_or_null(saves.complete_ms),
+				   "attempt", time_or_null(saves.attempt_ms), "verdict",
+				   archive_state_name(saves.verdict), "daily",
+				   (json_int_t)archive_daily_count(rq->front->opt.archive)));
 }
 
 /* ---- the list, and new backups ---- */

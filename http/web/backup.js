@@ -1,33 +1,75 @@
-// Show the last save to an archive. Download, check and restore lists of pins: those that the peer has made, and files.
-import { button, element, filePicker, openDialog, say, showRows, table, time, update } from './page.js';
+// The page "Backup": the last save to an archive, and the daily archives. It also downloads, checks and restores lists of
+// pins: those that the peer has made, and files.
+import { button, closeDialogs, element, filePicker, openDialog, say, showRows, table, time, update } from './page.js';
 import { ignore, json, keep } from './peer.js';
+import { dailyState, lastBackup, lastFailure } from './saves.js';
+import { snapshotFolder } from './snapshot_folder.js';
+import { snapshotList } from './snapshots.js';
 import { count, date, number, shortId, size } from './words.js';
 
 const COLUMNS = ['Time', 'Pins', 'Size', 'Actions'];
 const OPEN_MAX = 20; // longer lists of names are opened with a click
-const VERDICTS = { incomplete: 'lacks some content', failed: 'has failed' };
+
+function command(name) {
+	return element('pre', { class: 'command' }, `echo /mnt/usb/pinfs > ~/pinfs/archive/${name}`);
+}
 
 /** The section about archives. Only a shell can name their paths, so it shows the commands. */
 function archiveSection(signal) {
 	const saves = element('div');
+	const disks = element('div');
+	let lists = [];
 
 	keep(async () => {
-		const { complete, attempt, verdict } = await json('GET', 'web/saves', { signal });
+		const reply = await json('GET', 'web/saves', { signal });
+		const { daily, attempt, verdict } = reply;
 
-		update(saves,
-			complete ? element('p', {}, `Last complete backup by this peer: ${date(complete)} (`, time(complete), ').')
-				: element('p', {}, 'This peer has no record of a complete backup.'),
-			...VERDICTS[verdict] ? [element('p', { class: 'warning' },
-				`The latest attempt (${date(attempt)}) ${VERDICTS[verdict]}. Save again. If that fails, ~/pinfs/archive/result says why.`)] : []);
-	}, signal, 10000);
-	return element('section', {}, element('div', { class: 'bar' }, element('h2', {}, 'Complete backup')), saves,
-		element('p', { class: 'muted' }, 'An archive has all pins with their content and earlier versions. Create an empty folder on another disk, and run this on the machine of the peer:'),
-		element('pre', {}, 'echo /mnt/usb/pinfs > ~/pinfs/archive/save'),
-		element('p', { class: 'muted' }, 'This brings everything back, on the same or a new cluster, and removes nothing:'),
-		element('pre', {}, 'echo /mnt/usb/pinfs > ~/pinfs/archive/restore'));
+		update(saves, element('p', {}, lastBackup(reply), daily > 0 && ` ${dailyState(reply)}`), lastFailure(reply),
+			daily === 0 && element('div', { class: 'empty' }, element('h3', {}, dailyState(reply)),
+				element('p', {}, 'Create an empty folder on another disk, and run this once on the machine of the peer:'), command('daily'),
+				element('p', {}, 'The peer then saves all files and pins there every day, and you can look into those backups here.')));
+		if (lists.length !== daily) {
+			lists = Array.from({ length: daily }, (_, n) => snapshotList(n, daily > 1 ? `Snapshots on disk ${n + 1}` : 'Snapshots', signal));
+			disks.replaceChildren(...lists.map(({ node }) => node));
+		}
+		for (const list of lists)
+			list.refresh(`${attempt} ${verdict}`); // A disk that hangs delays only its own list.
+	}, signal, 5000);
+	return element('section', {}, element('div', { class: 'bar' }, element('h2', {}, 'Complete backup')), saves, disks,
+		element('details', {}, element('summary', {}, 'Save or restore in a terminal'),
+			element('p', { class: 'muted' }, 'This saves all pins with their content and earlier versions once:'), command('save'),
+			element('p', { class: 'muted' }, 'This adds what the newest snapshot has to the same or a new cluster, and removes nothing. If it leaves something out, the overview says so:'),
+			command('restore')));
 }
 
+/** With the number of an archive in its address, the page shows a folder of that archive. */
 export function show(main, query, signal) {
+	let leave;
+	let showFolder;
+
+	function change(wanted) {
+		if (!wanted.has('n') || !showFolder) {
+			if (leave)
+				main.focus();
+			leave?.abort();
+			closeDialogs();
+			leave = new AbortController();
+			delete main.dataset.place;
+			main.replaceChildren();
+			showFolder = wanted.has('n') ? snapshotFolder(main, leave.signal) : undefined;
+		}
+		if (showFolder)
+			showFolder(wanted);
+		else
+			showBackups(main, leave.signal);
+	}
+
+	signal.addEventListener('abort', () => leave.abort());
+	change(query);
+	return change;
+}
+
+function showBackups(main, signal) {
 	const backups = table('Backups', COLUMNS);
 	async function load() {
 		showRows(backups.tBodies[0], await json('GET', 'web/backups', { signal }), ({ name }) => name, (backup) => [
@@ -42,7 +84,7 @@ export function show(main, query, signal) {
 		element('div', { class: 'bar' }, element('h2', {}, 'Files'),
 			element('a', { class: 'button primary', href: 'web/files/content?path=', download: 'files.tar' }, 'Download all files')),
 		element('p', { class: 'muted' }, 'You get one tar file with the present state of all folders, without earlier versions and pins that have no name. For a regular copy, run this on one of the machines, with the slashes:'),
-		element('pre', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
+		element('pre', { class: 'command' }, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
 
 	json('GET', 'web/state', { signal }).then((state) => { files.hidden = !state.files; }, ignore);
 	main.append(archiveSection(signal), files, element('div', { class: 'bar' }, element('h2', {}, 'List of pins'),

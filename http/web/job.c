@@ -335,6 +335,7 @@ void job_start(struct http_request *rq, job_work work)
 	}
 	job->client.content = folders_content(front->opt.folders);
 	job->folders = front->opt.folders;
+	job->archive = front->opt.archive;
 	job->cluster = rq->cluster;
 	job->rq = rq;
 	job->front = front;

@@ -26,6 +26,7 @@ enum job_condition {
 	JOB_CONDITIONS
 };
 
+struct archive;
 struct cluster_replies;
 struct job;
 
@@ -39,6 +40,7 @@ struct job {
 	struct client client; /* must be first, because callbacks cast the client to its job */
 	struct cluster *cluster;
 	struct folders *folders;
+	struct archive *archive;
 	bool may_write; /* The user may change pins, and the peer is not read-only. */
 	struct http_query query;
 	/* The path segment that matched the first placeholder of the route, such as {cid}. It is a

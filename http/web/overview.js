@@ -1,4 +1,4 @@
-// The overview: whether the files are safe, the problems, the machines, the conflicts, and the latest changes.
+// The overview: whether the files are safe, the problems, the age of the backup, the machines, the conflicts, and the latest changes.
 import { conflictList } from './conflicts.js';
 import { eventLog } from './events.js';
 import { addMachineButton } from './invite.js';
@@ -7,11 +7,13 @@ import { machineList } from './machines.js';
 import { element, update } from './page.js';
 import { json, keep } from './peer.js';
 import { problemList } from './problems.js';
+import { dailyState, lastBackup } from './saves.js';
 import { problemsOf, verdict } from './verdict.js';
 import { count, number } from './words.js';
 
 export function show(main, query, signal) {
 	const answer = element('div', { role: 'status' }, banner(verdict([]), []));
+	const backup = element('p', { class: 'backup-age' });
 	const machines = machineList();
 	const figures = element('dl', { class: 'figures' });
 	const pinCounters = element('section', { hidden: true }, element('h2', {}, 'Pins'), figures);
@@ -21,13 +23,15 @@ export function show(main, query, signal) {
 		', or copy into the folder files/ of the mount.');
 	const facts = {}; // the latest replies; a large pinset is counted for seconds
 
-	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer,
+	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer, backup,
 		element('div', { class: 'bar' }, element('h2', {}, 'Machines'), addMachineButton('')), machines.node,
 		firstSteps, conflictList(signal), pinCounters, changes.node, events.node);
 
 	function refresh() {
-		const { state, peers, tally, pins } = facts;
+		const { state, peers, tally, pins, saves } = facts;
 
+		update(backup, saves && [lastBackup(saves), ` ${dailyState(saves)} `,
+			element('a', { href: '#backup' }, saves.daily > 0 ? 'Show the snapshots' : 'Turn them on')]);
 		if (!state || !peers) {
 			update(answer, banner(verdict([]), []));
 			machines.node.tBodies[0].replaceChildren();
@@ -60,6 +64,7 @@ export function show(main, query, signal) {
 	}
 
 	follow('state', 'web/state');
+	follow('saves', 'web/saves');
 	follow('peers', 'web/peers', () => true);
 	follow('tally', 'web/machines', (tally) => tally.other_pins === 0);
 	follow('pins', 'web/pins?sort=status&limit=1&versions=hide', (pins) => !pins.known);

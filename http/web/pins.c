@@ -15,6 +15,7 @@
 #include "cluster/shown.h"
 #include "http/internal.h"
 #include "http/pin_options.h"
+#include "http/web/archive_reader.h"
 #include "http/web/job.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
@@ -221,6 +222,7 @@ void web_stop(struct http_server *server)
 	struct view *view = server->state;
 
 	jobs_stop(server->front);
+	archive_readers_stop();
 	if (!view)
 		return;
 	http_ask_forget(view->asked);

@@ -52,8 +52,8 @@ void web_search_deinit(struct web_search *search);
 size_t web_limit(const struct http_request *rq, size_t by_default, size_t max);
 
 /* Waits for the threads that handle requests for content, such as uploads and downloads (the jobs
- * of job.h). Also frees the cache in which web_get_pins stores the pin statuses of other members.
- * Call this function after all requests have ended. */
+ * of job.h), and stops the readers of archives. Also frees the cache in which web_get_pins stores
+ * the pin statuses of other members. Call this function after all requests have ended. */
 void web_stop(struct http_server *server);
 
 /* Handles GET / and GET /web/{file}: serves a static file of the page. */
@@ -218,8 +218,13 @@ void web_get_peers(struct http_request *rq);
 
 /* ---- backups ---- */
 
-/* Handles GET /web/saves: the times and the verdict of this peer's last saves to an archive. */
+/* Handles GET /web/saves: the times and the verdict of this peer's last saves to an archive, and
+ * the number of its daily archives. */
 void web_get_saves(struct http_request *rq);
+
+/* Handles GET /web/archive: lists a page of the folder "path" in the daily archive number "n", or
+ * sends a file. Only the peer's owner on the same machine, or a client with a password, may ask. */
+void web_get_archive(struct http_request *rq);
 
 /* Handles GET /web/backups: lists the dumps in the folder backups/ of the mount. A dump is a JSON
  * file with all pins of the pinset. */

@@ -329,6 +329,7 @@ reported() {
 	timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/browse.py" "$(api_url)" "$PWD/chromium" <<-EOF
 		open backup
 		wait no record of a complete backup
+		click Save or restore in a terminal
 		wait ~/pinfs/archive/save
 		run echo "$A" >"$M/archive/save" && cp "$A"/*.car snapshot.car
 		run ! echo "$A/typo" >"$M/archive/save"

@@ -17,6 +17,7 @@ Commands on standard input, one per line:
   poll COMMAND    repeats such a command until it succeeds
   follow LINE     opens the address of this link in the same tab
   save FOLDER     saves downloads there
+  downloaded END  waits until the next download has ended, which must be as "completed" or "canceled"
   throttle BYTES  limits uploads to so many bytes per second; -1 ends that
   count           begins to count the bytes that the page receives
   counted TEXT    prints their number, with headers, for the addresses that contain this text
@@ -95,6 +96,7 @@ class Browser:
         os.close(from_browser)
         self.url, self.last, self.session, self.rest, self.console = url, 0, None, b'', []
         self.addresses, self.received = {}, {}  # by the ID of the request
+        self.download_ends = []
         self.exceptions, self.target = [], {'x': 200, 'y': 200}
         # The whole browser allows this by default.
         self.ask('Browser.setPermission', permission={'name': 'clipboard-write'}, setting='granted')
@@ -121,6 +123,8 @@ class Browser:
             self.addresses[message['params']['requestId']] = message['params']['request']['url']
         if message.get('method') == 'Network.loadingFinished':
             self.received[message['params']['requestId']] = message['params']['encodedDataLength']
+        if message.get('method') == 'Page.downloadProgress' and message['params']['state'] != 'inProgress':
+            self.download_ends.append(message['params']['state'])
         return message
 
     def send(self, method, **params):
@@ -216,6 +220,11 @@ class Browser:
 
     def save(self, folder):
         self.ask('Page.setDownloadBehavior', behavior='allow', downloadPath=folder)
+
+    def downloaded(self, wanted):
+        self.until(lambda: self.evaluate('true') and self.download_ends, 'the end of a download')
+        if (end := self.download_ends.pop(0)) != wanted:
+            sys.exit(f'the download has ended as {end}')
 
     def throttle(self, rate):
         self.ask('Network.enable')
