@@ -101,9 +101,19 @@ function nodeOf(part, index) {
 	return 'error' in part ? simplified(part.error) : part.text;
 }
 
+/** Removes from a string of @parts the backticks around its neighbours that are code already. A shell would run them. */
+function withoutQuotes(part, index, parts) {
+	if (typeof part !== 'string')
+		return part;
+	const rest = parts[index - 1]?.code ? part.replace(/^`/, '') : part;
+
+	return parts[index + 1]?.code ? rest.replace(/`$/, '') : rest;
+}
+
 /** Turns what the peer's own words have in backticks into code. Names and paths are no strings, so they stay. */
 function withCode(parts) {
-	return parts.flatMap((part) => typeof part === 'string' ? part.split(/`([^`]+)`/).map((text, i) => i % 2 ? { code: text } : text) : part).filter(Boolean);
+	return parts.map(withoutQuotes)
+		.flatMap((part) => typeof part === 'string' ? part.split(/`([^`]+)`/).map((text, i) => i % 2 ? { code: text } : text) : part).filter(Boolean);
 }
 
 /** A command at the end gets no full stop, which could be copied with it. */

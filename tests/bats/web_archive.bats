@@ -323,6 +323,10 @@ browse() {
 		click link Backup
 		wait not plugged in
 		shots backup-absent
+		run echo "$PWD/away/2026-12-01T09-30-00Z.car" >"$M/archive/restore"
+		click link Overview
+		wait has not brought everything back
+		check !document.querySelector('.verdict').textContent.includes('\u0060')
 	EOF
 }
 
