@@ -310,8 +310,8 @@ back. A disk that hangs stops only the view.
 *Damage.* The view hashes each block. A file with wrong or missing bytes fails
 with EIO, and all others stay readable. A damaged large folder or dump lists its
 readable names, and then fails with EIO. So does the lookup of a name that may
-be lost. The log has the reason. Nothing that has failed is remembered, so
-copying a good pack over a damaged one helps at once.
+be lost. The log has the reason. A good copy of a damaged pack helps without a
+new mount. Of a direct pin, the archive has only the first block.
 
 *Costs.* The first access reads the indexes of all packs, and the first access
 to the pins of a snapshot reads those parts of its dump that no other one has
