@@ -238,3 +238,89 @@ row_blocks() {
 	done
 	compare_heap save check
 }
+
+# ---- looking into a backup ----
+
+# in_view pinfs|restic COMMAND...: mounts that backup, and runs the command in the folder of its snapshots, with $top as
+# the path from a snapshot to the data. The mount is a child of the step, so that all its CPU time counts.
+in_view() {
+	local view=$work/m2 snapshots=$work/m2 top=files/docs server
+	if [ "$1" = pinfs ]; then
+		TMPDIR=$work/disk1 "$pinfs" -f -o "archive=$archive" "$view" &
+	else
+		restic -q mount --no-lock "$view" &
+		snapshots=$view/snapshots top=plain
+	fi
+	server=$!
+	poll is_mounted "$view"
+	(cd "$snapshots" && "${@:2}")
+	umount "$view"
+	wait "$server"
+}
+
+is_mounted() {
+	local mounts
+	IFS= read -rd '' mounts </proc/self/mounts || true
+	[[ $mounts == *" $1 fuse"* ]]
+}
+
+search_all() {
+	cat 2*/"$top/0/wanted" >"$output"
+}
+
+copy_newest() {
+	local -a all=(2*)
+	cp -a "${all[-1]}/$top" "$copy"
+}
+
+# compare_views WORK STEP: adds the lines for the steps pinfs-STEP and restic-STEP.
+compare_views() {
+	compare_times "$1" "\`restic mount\`" "pinfs-$2" "restic-$2" 1
+	compare "... CPU" "\`restic mount\`" s "${cpu_of["pinfs-$2"]}" "${cpu_of["restic-$2"]}" 1
+}
+
+# Ten files change before each snapshot, and only the first three snapshots have the wanted file.
+row_view() {
+	local files day number program
+	files=$(scaled 10000) RANDOM=1
+	column_begin "37 snapshots" "$files files"
+	make_files "$data" "$files" 2500 100
+	make_file "$data/large" 50
+	echo wanted >"$data/0/wanted"
+	restic_prepare
+	cp -a "$data" "$folder/docs"
+	for day in {1..37}; do
+		for number in {1..10}; do
+			number=$(((RANDOM << 15 | RANDOM) % files))
+			echo "$day" | tee -a {"$data","$plain","$folder/docs"}"/$((number / 100))/file-$number" >/dev/null
+		done
+		[ "$day" != 4 ] || rm {"$data","$plain","$folder/docs"}/0/wanted
+		sync "$folder/docs"
+		archive_run save
+		env -C "${plain%/*}" restic -q backup plain
+	done
+	for program in pinfs restic; do
+		step "$program-search" in_view "$program" search_all
+		[ "$(grep -cx wanted "$output")" = 3 ]
+		step "$program-copy" in_view "$program" copy_newest
+		diff -rq "$data" "$copy"
+		rm -rf "$copy"
+	done
+	compare_views "one path in all" search
+	compare_views "copy one out" copy
+}
+
+list_names() {
+	ls -f 2*/files >"$output"
+}
+
+row_names() {
+	local pins
+	pins=$(scaled 1000000)
+	column_begin "one snapshot" "$pins names"
+	mkdir "$archive"
+	"$bench_snapshot" "$pins" "$archive"
+	step names in_view pinfs list_names
+	[ "$(grep '^pin ' "$output" | sort -u | wc -l)" = "$pins" ]
+	compare "list all, CPU" budget s "${cpu_of[names]}" "10 * $pins / 1e6" 1
+}
