@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <getopt.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -295,11 +296,40 @@ static int check_view(const struct options *options, struct err *e)
 	return 0;
 }
 
-static int take_flag(struct options *options, int flag, struct err *e)
+/* Returns the end of the first option in @list. The name of a disk can have a comma, so the value
+ * of archive= is the longest one that exists. */
+static char *find_option_end(char *list)
 {
-	char *save = NULL, *opt;
+	const char *path = value_of(list, "archive");
+	char *first = strchrnul(list, ','), *end = strchr(list, '\0');
+
+	for (; path && end > first; end = memrchr(list, ',', (size_t)(end - list))) {
+		struct path tried;
+
+		snprintf(tried.s, sizeof(tried.s), "%.*s", (int)(end - path), path);
+		if (access(tried.s, F_OK) == 0)
+			return end;
+	}
+	return first;
+}
+
+/* Splits the list in place; it lives as long as argv. */
+static int take_options(struct options *options, char *list, struct err *e)
+{
 	int r = 0;
 
+	while (r == 0 && *list) {
+		char *option = list, *end = find_option_end(list);
+
+		list = *end ? end + 1 : end;
+		*end = '\0';
+		r = *option ? take_option(options, option, e) : 0;
+	}
+	return r;
+}
+
+static int take_flag(struct options *options, int flag, struct err *e)
+{
 	switch (flag) {
 	case 'f':
 		options->foreground = true;
@@ -310,11 +340,7 @@ static int take_flag(struct options *options, int flag, struct err *e)
 	case 's': /* single-threaded mode of libfuse, the only one here */
 		return 0;
 	case 'o':
-		/* splits the list in place; it lives as long as argv */
-		for (opt = strtok_r(optarg, ",", &save); r == 0 && opt;
-		     opt = strtok_r(NULL, ",", &save))
-			r = take_option(options, opt, e);
-		return r;
+		return take_options(options, optarg, e);
 	case 'h':
 		options->command = COMMAND_HELP;
 		return 0;

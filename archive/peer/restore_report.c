@@ -234,8 +234,7 @@ static void write_warning(const struct restore_report *report,
 		put_command(text, "", "archive/check");
 	}
 	if (text->out.len > 0) {
-		put(text, "To look into all snapshots:\n  mkdir -p ~/old && %s -o archive=",
-		    program_command());
+		put(text, "To look into all snapshots:\n  %s -o archive=", program_command());
 		put_path(text, text->archive, "");
 		put(text, " ~/old");
 	}

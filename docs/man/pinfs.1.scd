@@ -296,9 +296,9 @@ _SNAPSHOT/info.json_
 
 All files belong to the user who has mounted the view. Only that user may read
 the last two, even with *-o allow_other*. _MOUNTPOINT_ must be empty or missing,
-and outside of the archive. A relative _PATH_ works, and helps if the absolute
-one has a comma. *-f*, *-d* and the options of libfuse work as for a peer, and
-so do SIGNALS. Options that only a peer can use are refused.
+and outside of the archive. _PATH_ can be relative, and can have commas. *-f*,
+*-d* and the options of libfuse work as for a peer, and so do SIGNALS.
+Options that only a peer can use are refused.
 
 *Saves and disks.* The view writes nothing to the archive, and takes no lock.
 Saves, checks and prunes work while it is mounted, and new, renamed and removed

@@ -13,7 +13,7 @@ setup_file() {
 setup() {
 	skip_without_kubo
 	cd "$BATS_TEST_TMPDIR" || return
-	A=$(archive_folder "Ann's secret place") F=$M/files
+	A=$(archive_folder "Ann's secret place, 2027") F=$M/files
 	mkdir bin
 	ln -s "$PINFS" bin/pinfs
 	PATH=$PWD/bin:$PATH

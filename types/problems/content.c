@@ -281,7 +281,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { ". ",
 		    "To look into all snapshots, {unless older}set ARCHIVE to the folder of the "
 		    "archive, and {end}run `{command}`",
-		    .command = "mkdir -p ~/old && {@pinfs} -o archive=\"$ARCHIVE\" ~/old" },
+		    .command = "{@pinfs} -o archive=\"$ARCHIVE\" ~/old" },
 		  { ". ", "If you miss nothing, end this report with `{command}`",
 		    DISMISSES("restore_partial") },
 		  { ". ",
