@@ -24,7 +24,9 @@
 #define LOG_AREA "archive"
 #include "util/log.h"
 
-#define PLAN_FILE "daily"
+/* The plan is in the configuration folder, so that backups continue after a repair that replaces
+ * the data folder. */
+#define PLAN_FILE "daily-archives"
 #define PLAN_FILE_MAX ((size_t)1 << 20)
 #define TICKETS_PREFIX "daily-"
 
@@ -76,12 +78,13 @@ static void on_began(void *arg, const struct archive_request *rq, struct archive
 	last_save_write(archive->cluster, &killed);
 }
 
-/* Returns the findings of @job, or none if it is NULL or its worker still runs. */
+/* Returns the findings of @job, or none if its worker still runs. Without a job, the runner has
+ * refused. */
 static struct archive_findings findings_of(struct archive_job *job)
 {
 	return job && archive_job_state(job, NULL) != ARCHIVE_RUNNING
 		   ? job->findings
-		   : (struct archive_findings){ .health = ARCHIVE_UNJUDGED };
+		   : (struct archive_findings){ .is_in_use = !job };
 }
 
 static void on_decided(void *arg, struct archive_job *job, enum archive_state verdict, int status)
@@ -107,7 +110,8 @@ static void on_decided(void *arg, struct archive_job *job, enum archive_state ve
 static int store_plan(const struct archive *archive, const struct daily_plan *plan, struct err *e)
 {
 	json_t *doc = daily_plan_to_json(plan);
-	const int r = state_file_write(archive->cluster, PLAN_FILE, doc, e);
+	const int r = state_file_write_in(cluster_options(archive->cluster)->config_folder,
+					  PLAN_FILE, doc, e);
 
 	json_decref(doc);
 	return r;
@@ -182,15 +186,16 @@ void archive_tick(struct archive *archive, struct content *content, const char *
 {
 	const struct cluster_options *options = cluster_options(archive->cluster);
 	const int64_t now = now_ms();
+	bool is_ready;
 
 	if (options->offline || options->read_only || archive->has_step ||
-	    !runner_is_idle(archive->runner) || !daily_plan_is_due(&archive->plan, now) ||
-	    !is_ready_to_save(archive))
+	    !runner_is_idle(archive->runner) || !daily_plan_is_due(&archive->plan, now))
 		return;
+	is_ready = is_ready_to_save(archive);
 	archive->step.content = content;
 	archive->step.mount_point = mount_point;
 	pthread_mutex_lock(&archive->lock);
-	daily_plan_begin(&archive->plan, now);
+	daily_plan_begin(&archive->plan, is_ready, now);
 	pthread_mutex_unlock(&archive->lock);
 	submit_step(archive);
 }
@@ -290,20 +295,21 @@ static int load_plan(struct archive *archive, const struct archive_options *opti
 	const struct cluster_options *cluster = cluster_options(archive->cluster);
 	json_t *stored = NULL, *loaded;
 	struct err failure = { 0 };
-	int r = state_file_read(archive->cluster, PLAN_FILE, PLAN_FILE_MAX, &stored);
+	int r = state_file_read_in(archive->cluster, cluster->config_folder, PLAN_FILE,
+				   PLAN_FILE_MAX, &stored);
 
 	if (r < 0)
 		return err_sys(e, r, "cannot read the paths of the daily backups");
-	if (!stored && path_has(cluster->data_folder, PLAN_FILE))
+	if (!stored && path_has(cluster->config_folder, PLAN_FILE))
 		log_warn("cannot use %s; write the paths of your daily backups to archive/daily "
 			 "again",
-			 path_in(cluster->data_folder, PLAN_FILE).s);
+			 path_in(cluster->config_folder, PLAN_FILE).s);
 	r = daily_plan_load(&archive->plan, stored, options->daily_paths, options->n_daily_paths,
-			    e);
+			    now_ms(), e);
 	loaded = daily_plan_to_json(&archive->plan);
 	if (r == 0 && stored && !cluster->offline && !cluster->read_only &&
 	    !json_equal(stored, loaded) &&
-	    state_file_write(archive->cluster, PLAN_FILE, loaded, &failure) < 0)
+	    state_file_write_in(cluster->config_folder, PLAN_FILE, loaded, &failure) < 0)
 		log_warn("%s", failure.msg);
 	json_decref(loaded);
 	json_decref(stored);

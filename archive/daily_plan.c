@@ -10,6 +10,37 @@
 #include "util/container.h"
 #include "util/rfc3339.h"
 
+/* A peer that is killed within a step repeats it at once. If that happens again, the step may be
+ * the cause, as by a lack of memory. */
+#define KILLED_MAX 2
+#define POSTPONED_MAX_MS (12 * DAILY_HOUR_MS)
+#define SHORT_REST_MS (5 * DAILY_MINUTE_MS)
+
+static struct daily_rest rest_for(int64_t duration_ms, int64_t now_ms)
+{
+	return (struct daily_rest){ now_ms, now_ms + duration_ms };
+}
+
+/* A small correction of the clock does not end a rest. */
+static bool is_resting(struct daily_rest rest, int64_t now_ms)
+{
+	return now_ms >= rest.from_ms - DAILY_MINUTE_MS && now_ms < rest.until_ms;
+}
+
+/* A refused path of the setting is tried again only if its folder was missing. Otherwise the next
+ * attempt could find the empty mount point of a disk, and make the backups there. */
+static void note_failure(struct daily_disk *disk, enum archive_command step,
+			 const struct err *error, int64_t began_ms, int64_t now_ms)
+{
+	disk->outcome = DAILY_FAILED;
+	disk->failure = *error;
+	disk->failed_step = step;
+	disk->failed_ms = began_ms;
+	disk->rest = step == ARCHIVE_DAILY && error->code != -ENOENT
+			 ? (struct daily_rest){ 0, INT64_MAX }
+			 : rest_for(DAILY_HOUR_MS, now_ms);
+}
+
 /* ---- paths ---- */
 
 /* A shell completes the name of a folder with a slash. */
@@ -62,7 +93,8 @@ static int64_t get_number(const json_t *entry, const char *key)
 	return value >= 0 && value <= INT64_MAX / NS_PER_MS ? value : 0;
 }
 
-static void load_disk(struct daily_plan *plan, const json_t *entry, char *const *setting, size_t n)
+static void load_disk(struct daily_plan *plan, const json_t *entry, char *const *setting, size_t n,
+		      int64_t now_ms)
 {
 	const char *path = json_string_value(json_object_get(entry, "path"));
 	struct daily_disk *disk;
@@ -87,10 +119,19 @@ static void load_disk(struct daily_plan *plan, const json_t *entry, char *const 
 	disk->n_snapshots = (uint64_t)get_number(entry, "snapshots");
 	disk->n_kept = (uint64_t)get_number(entry, "kept");
 	disk->folder_key = (uint64_t)json_integer_value(json_object_get(entry, "folder"));
+	disk->n_unfinished = (unsigned)get_number(entry, "unfinished");
+	disk->n_killed = (unsigned)get_number(entry, "killed");
+	if (disk->n_killed >= KILLED_MAX)
+		note_failure(
+		    disk, ARCHIVE_COMMAND_NR,
+		    &(struct err){ .code = -EINTR,
+				   .msg = "pinfs has repeatedly been killed during this backup; "
+					  "check that it has enough memory" },
+		    now_ms, now_ms);
 }
 
 int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *setting, size_t n,
-		    struct err *e)
+		    int64_t now_ms, struct err *e)
 {
 	json_t *entry;
 	size_t i;
@@ -100,7 +141,7 @@ int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *settin
 			       "fuse.daily_archives has %zu paths; give at most %d of them", n,
 			       DAILY_PATHS_MAX);
 	json_array_foreach (json_object_get(stored, "archives"), i, entry)
-		load_disk(plan, entry, setting, n);
+		load_disk(plan, entry, setting, n, now_ms);
 	for (i = 0; i < n; i++) {
 		if (strlen(setting[i]) >= PATH_MAX)
 			return err_set(
@@ -114,15 +155,17 @@ int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *settin
 	return 0;
 }
 
-static json_t *disk_to_json(const struct daily_disk *disk)
+static json_t *disk_to_json(const struct daily_disk *disk, bool is_in_step)
 {
-	return json_pack("{sssbsbsIsIsIsIsbsbsIsIsI}", "path", disk->path.s, "in_setting",
+	return json_pack("{sssbsbsIsIsIsIsbsbsIsIsIsIsI}", "path", disk->path.s, "in_setting",
 			 disk->is_in_setting, "off", disk->standing == DAILY_OFF, "added_ms",
 			 (json_int_t)disk->added_ms, "complete_ms", (json_int_t)disk->complete_ms,
 			 "saved_day", (json_int_t)disk->saved_day, "finished_day",
 			 (json_int_t)disk->finished_day, "incomplete", disk->is_incomplete,
 			 "counted", disk->has_counted, "snapshots", (json_int_t)disk->n_snapshots,
-			 "kept", (json_int_t)disk->n_kept, "folder", (json_int_t)disk->folder_key);
+			 "kept", (json_int_t)disk->n_kept, "folder", (json_int_t)disk->folder_key,
+			 "unfinished", (json_int_t)disk->n_unfinished, "killed",
+			 (json_int_t)disk->n_killed + is_in_step);
 }
 
 json_t *daily_plan_to_json(const struct daily_plan *plan)
@@ -131,7 +174,9 @@ json_t *daily_plan_to_json(const struct daily_plan *plan)
 
 	for (size_t i = 0; i < plan->n_disks; i++) {
 		if (plan->disks[i].standing != DAILY_NEW &&
-		    json_array_append_new(list, disk_to_json(&plan->disks[i])) < 0) {
+		    json_array_append_new(
+			list, disk_to_json(&plan->disks[i],
+					   plan->run.exists && plan->run.disk == i)) < 0) {
 			json_decref(list);
 			return NULL;
 		}
@@ -192,25 +237,18 @@ const char *daily_plan_path(const struct daily_plan *plan, size_t index)
 
 /* ---- runs ---- */
 
-static struct daily_rest rest_for(int64_t duration_ms, int64_t now_ms)
-{
-	return (struct daily_rest){ now_ms, now_ms + duration_ms };
-}
-
-/* A small correction of the clock does not end a rest. */
-static bool is_resting(struct daily_rest rest, int64_t now_ms)
-{
-	return now_ms >= rest.from_ms - DAILY_MINUTE_MS && now_ms < rest.until_ms;
-}
-
 void daily_plan_postpone(struct daily_plan *plan, int64_t now_ms)
 {
-	plan->rest = rest_for(DAILY_HOUR_MS, now_ms);
+	const int64_t from_ms = is_resting(plan->rest, now_ms) ? plan->rest.from_ms : now_ms;
+
+	plan->rest =
+	    rest_for(now_ms - from_ms < POSTPONED_MAX_MS ? DAILY_HOUR_MS : SHORT_REST_MS, now_ms);
+	plan->rest.from_ms = from_ms;
 }
 
 /* Returns the index of the disk that is due, or the number of disks. The one whose last step lies
  * furthest back comes first, so that a slow disk cannot keep the others waiting for good. */
-static size_t find_due(const struct daily_plan *plan, int64_t now_ms)
+static size_t find_due(const struct daily_plan *plan, bool is_peer_ready, int64_t now_ms)
 {
 	size_t best = plan->n_disks;
 
@@ -219,7 +257,9 @@ static size_t find_due(const struct daily_plan *plan, int64_t now_ms)
 	for (size_t i = 0; i < plan->n_disks; i++) {
 		const struct daily_disk *disk = &plan->disks[i];
 
-		if (disk->standing != DAILY_OFF && disk->finished_day != last_save_day(now_ms) &&
+		if ((disk->standing == DAILY_NEW ||
+		     (disk->standing == DAILY_ON && is_peer_ready)) &&
+		    disk->finished_day != last_save_day(now_ms) &&
 		    !is_resting(disk->rest, now_ms) &&
 		    (best == plan->n_disks || disk->rest.from_ms < plan->disks[best].rest.from_ms))
 			best = i;
@@ -229,12 +269,12 @@ static size_t find_due(const struct daily_plan *plan, int64_t now_ms)
 
 bool daily_plan_is_due(const struct daily_plan *plan, int64_t now_ms)
 {
-	return find_due(plan, now_ms) < plan->n_disks;
+	return find_due(plan, true, now_ms) < plan->n_disks;
 }
 
-void daily_plan_begin(struct daily_plan *plan, int64_t now_ms)
+void daily_plan_begin(struct daily_plan *plan, bool is_peer_ready, int64_t now_ms)
 {
-	const size_t index = find_due(plan, now_ms);
+	const size_t index = find_due(plan, is_peer_ready, now_ms);
 
 	if (index < plan->n_disks)
 		plan->run = (struct daily_run){ .exists = true,
@@ -268,7 +308,8 @@ enum daily_outcome daily_outcome_of(enum archive_command step, const struct dail
 		return DAILY_CANCELLED;
 	if (report->findings.is_absent)
 		return DAILY_ABSENT;
-	if (status == -EBUSY || (status == -ETIMEDOUT && step == ARCHIVE_LOOK) ||
+	if ((status == -EBUSY && report->findings.is_in_use) ||
+	    (status == -ETIMEDOUT && step == ARCHIVE_LOOK) ||
 	    (status == -ENODATA && !report->is_peer_ready))
 		return DAILY_DEFERRED;
 	return DAILY_FAILED;
@@ -283,8 +324,6 @@ bool daily_outcome_is_excused(enum daily_outcome outcome)
 static enum archive_command next_step(const struct daily_run *run, const struct daily_disk *disk)
 {
 	switch (run->step) {
-	case ARCHIVE_DAILY:
-		return ARCHIVE_LOOK;
 	case ARCHIVE_LOOK:
 	case ARCHIVE_SAVE:
 		if (disk->saved_day != run->day)
@@ -299,17 +338,16 @@ static enum archive_command next_step(const struct daily_run *run, const struct 
 
 /* Records what a step that has done its work has found out and changed. */
 static void note_work(struct daily_run *run, struct daily_disk *disk,
-		      const struct daily_report *report, int64_t now_ms)
+		      const struct daily_report *report)
 {
 	const struct archive_findings *findings = &report->findings;
 
-	if (run->step == ARCHIVE_DAILY)
-		reset(disk, DAILY_ON, now_ms);
 	if (run->step == ARCHIVE_LOOK)
 		run->is_check_due = findings->is_check_due;
 	if (run->step == ARCHIVE_SAVE) {
 		disk->saved_day = run->day;
 		disk->n_snapshots++;
+		disk->n_unfinished++;
 		disk->is_incomplete = report->verdict == ARCHIVE_INCOMPLETE;
 		if (!disk->is_incomplete)
 			disk->complete_ms = report->began_ms;
@@ -324,45 +362,51 @@ static void note_work(struct daily_run *run, struct daily_disk *disk,
 		disk->failure.code = 0;
 }
 
+static void finish_day(struct daily_disk *disk, int64_t day)
+{
+	disk->finished_day = day;
+	disk->n_unfinished = 0;
+	disk->failure.code = 0;
+}
+
 bool daily_plan_end_step(struct daily_plan *plan, const struct daily_report *report, int64_t now_ms)
 {
 	struct daily_run *run = &plan->run;
 	struct daily_disk *disk = &plan->disks[run->disk];
 	const enum daily_outcome outcome = daily_outcome_of(run->step, report);
-	const bool has_only_looked = run->step == ARCHIVE_LOOK;
+	const enum archive_command step = run->step;
 
 	assert(run->exists);
+	run->exists = false;
 	disk->outcome = outcome;
+	if (step != ARCHIVE_LOOK)
+		disk->n_killed = 0;
 	switch (outcome) {
 	case DAILY_CANCELLED:
-		run->exists = false;
-		return false;
+		break;
 	case DAILY_ABSENT:
 	case DAILY_DEFERRED:
 		disk->rest = rest_for(DAILY_MINUTE_MS, now_ms);
-		run->exists = false;
-		return false;
+		break;
 	case DAILY_FAILED:
-		disk->failure = *report->error;
-		disk->failed_step = run->step;
-		disk->failed_ms = report->began_ms;
-		disk->rest = rest_for(DAILY_HOUR_MS, now_ms);
-		run->exists = false;
-		return false;
+		note_failure(disk, step, report->error, report->began_ms, now_ms);
+		break;
 	case DAILY_PASSED:
 	case DAILY_INCOMPLETE:
 	case DAILY_DAMAGED:
+		if (step == ARCHIVE_DAILY) {
+			reset(disk, DAILY_ON, now_ms);
+			break;
+		}
+		note_work(run, disk, report);
+		disk->rest = rest_for(0, now_ms);
+		run->step = outcome == DAILY_PASSED ? next_step(run, disk) : ARCHIVE_COMMAND_NR;
+		run->exists = run->step != ARCHIVE_COMMAND_NR;
+		if (!run->exists)
+			finish_day(disk, run->day);
 		break;
 	}
-	note_work(run, disk, report, now_ms);
-	disk->rest = rest_for(0, now_ms);
-	run->step = outcome == DAILY_PASSED ? next_step(run, disk) : ARCHIVE_COMMAND_NR;
-	if (run->step == ARCHIVE_COMMAND_NR) {
-		disk->finished_day = run->day;
-		disk->failure.code = 0;
-		run->exists = false;
-	}
-	return !has_only_looked;
+	return step != ARCHIVE_LOOK || run->exists;
 }
 
 /* ---- reports ---- */
@@ -398,7 +442,9 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 		return "waiting for the disk; if a new one is there, write this path once more";
 	if (disk->outcome == DAILY_DEFERRED)
 		return "waiting, since the archive is in use or its disk does not answer";
-	return "waiting to try again within an hour";
+	return disk->rest.until_ms == INT64_MAX
+		   ? "refused; remove the cause, and restart pinfs or write this path"
+		   : "waiting to try again within an hour";
 }
 
 static int render_disk(const struct daily_plan *plan, const struct daily_disk *disk,
@@ -434,11 +480,30 @@ int daily_plan_render(const struct daily_plan *plan, const struct last_save *rec
 	return r;
 }
 
+static void report_failure(const struct daily_disk *disk, struct problems *problems)
+{
+	const enum archive_command step = disk->failed_step;
+
+	problems_add(problems, PROBLEM_DAILY_FAILED,
+		     fact_time("time", disk->failed_ms * NS_PER_MS));
+	if (step == ARCHIVE_COMMAND_NR)
+		problems_add_fact(problems, fact_flag("killed", true));
+	else
+		problems_add_fact(problems, fact_text("reason", strerror(-disk->failure.code)));
+	if (step == ARCHIVE_DAILY)
+		problems_add_fact(problems, fact_flag("refused", true));
+	else if (step != ARCHIVE_COMMAND_NR)
+		problems_add_fact(
+		    problems,
+		    fact_text("step", step == ARCHIVE_LOOK ? "open" : archive_command_name(step)));
+	problems_set_period(problems, disk->failed_ms, disk->failed_ms);
+}
+
 void daily_plan_problems(const struct daily_plan *plan, const struct last_save *record,
 			 int64_t now_ms, const struct dismissals *dismissals,
 			 struct problems *problems)
 {
-	int64_t since_ms = 0;
+	int64_t since_ms = 0, complete_ms = 0;
 
 	for (size_t i = 0; i < plan->n_disks; i++) {
 		const struct daily_disk *disk = &plan->disks[i];
@@ -447,16 +512,19 @@ void daily_plan_problems(const struct daily_plan *plan, const struct last_save *
 
 		if (disk->standing == DAILY_ON && (since_ms == 0 || disk->added_ms < since_ms))
 			since_ms = disk->added_ms;
-		if (disk->failure.code < 0 && !is_last_save)
-			problems_add(
-			    problems, PROBLEM_DAILY_FAILED,
-			    fact_time("time", disk->failed_ms * NS_PER_MS),
-			    fact_text("step", disk->failed_step == ARCHIVE_DAILY ||
-						      disk->failed_step == ARCHIVE_LOOK
-						  ? "open"
-						  : archive_command_name(disk->failed_step)),
-			    fact_text("reason", strerror(-disk->failure.code)),
-			    fact_flag("refused", disk->standing == DAILY_NEW));
+		if (disk->complete_ms > complete_ms)
+			complete_ms = disk->complete_ms;
+		if (disk->failure.code < 0 && !is_last_save) {
+			report_failure(disk, problems);
+		} else if (disk->n_unfinished >= DAILY_UNFINISHED_MAX) {
+			problems_add(problems, PROBLEM_DAILY_FAILED,
+				     fact_time("time", disk->complete_ms * NS_PER_MS),
+				     fact_number("unfinished", disk->n_unfinished));
+			problems_set_period(problems, disk->complete_ms, disk->complete_ms);
+		}
 	}
+	/* The record is lost with the data folder, but the plan is not. */
+	if (record->saves.complete_ms == 0 && complete_ms > since_ms)
+		since_ms = complete_ms;
 	last_save_problems(record, since_ms, now_ms, dismissals, problems);
 }

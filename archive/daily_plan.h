@@ -4,11 +4,12 @@
  *
  * A *run* makes the backup of one day to one disk. Its steps are commands:
  *
- *   ARCHIVE_DAILY  only for a new path of the setting
  *   ARCHIVE_LOOK   finds out whether the disk is there, and whether a check is due
  *   ARCHIVE_SAVE   unless an earlier run of that day has saved
  *   ARCHIVE_CHECK  once a month
  *   ARCHIVE_PRUNE  also removes old snapshots
+ *
+ * A new path of the setting first gets a run whose only step is ARCHIVE_DAILY.
  *
  * Invariants:
  * - At most one run exists, and a step that does not pass ends it. So a run removes nothing after a
@@ -27,6 +28,8 @@
 
 /* The most paths that a user can write, and that the setting can have. */
 #define DAILY_PATHS_MAX 16
+/* It is a problem if so many saves in a row have not been followed by the rest of their runs. */
+#define DAILY_UNFINISHED_MAX 10
 #define DAILY_MINUTE_MS (60 * 1000LL)
 #define DAILY_HOUR_MS (60 * DAILY_MINUTE_MS)
 
@@ -60,6 +63,8 @@ struct daily_disk {
 	int64_t added_ms, complete_ms;
 	int64_t saved_day, finished_day; /* see last_save_day; 0 is never */
 	bool is_incomplete;              /* The last snapshot lacks content. */
+	unsigned n_unfinished;           /* the saves since a run has last come to its end */
+	unsigned n_killed; /* how often in a row the process has ended within a step */
 	bool has_counted;
 	uint64_t folder_key, n_snapshots, n_kept; /* see struct archive_findings */
 
@@ -101,9 +106,10 @@ struct daily_report {
  * paths of the setting. A path that has left the setting is forgotten. Returns 0, or -EINVAL for
  * too many paths or one that is too long. */
 int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *setting, size_t n,
-		    struct err *e);
+		    int64_t now_ms, struct err *e);
 
-/* Returns what must outlast a restart, or NULL if memory is short. */
+/* Returns what must outlast a restart, also a kill within the present step, or NULL if memory is
+ * short. */
 json_t *daily_plan_to_json(const struct daily_plan *plan);
 
 /* Turns daily backups to @path on, and makes it due at once, also if it is known. No run may exist.
@@ -118,14 +124,16 @@ const char *daily_plan_path(const struct daily_plan *plan, size_t index);
 
 /* ---- runs ---- */
 
-/* Lets no run begin for an hour, so that the result of a user's command stays readable. */
+/* Lets no run begin for an hour, so that the result of a user's command stays readable. After half
+ * a day of that, as with an hourly timer, the rest lasts only some minutes. */
 void daily_plan_postpone(struct daily_plan *plan, int64_t now_ms);
 
-/* Returns whether daily_plan_begin would begin a run. */
+/* Returns whether daily_plan_begin would begin a run on a peer that is ready. */
 bool daily_plan_is_due(const struct daily_plan *plan, int64_t now_ms);
 
-/* Begins a run, if none exists and a disk is due. */
-void daily_plan_begin(struct daily_plan *plan, int64_t now_ms);
+/* Begins a run, if none exists and a disk is due. Unless @is_peer_ready (see struct daily_report),
+ * that can only be a new path of the setting. */
+void daily_plan_begin(struct daily_plan *plan, bool is_peer_ready, int64_t now_ms);
 
 /* Returns the path of the run, and gives the command of its step. Returns NULL without a run. */
 const char *daily_plan_step(const struct daily_plan *plan, enum archive_command *ret);

@@ -68,8 +68,9 @@ enum archive_health {
 struct archive_findings {
 	uint64_t folder_key; /* It stands for the folder's path without links, or is 0. */
 	enum archive_health health;
-	/* The other fields are set only in a daily run. */
+	/* Only a daily run uses the other fields. */
 	bool is_absent; /* The command has failed, and packs/ is not there. */
+	bool is_in_use; /* Another command has the archive. */
 	bool is_check_due;
 	bool has_counted;             /* The two numbers are valid. */
 	uint64_t n_snapshots, n_kept; /* all snapshots, and those without a ticket */

@@ -243,6 +243,19 @@ static int explain_hang(const struct worker *worker, struct err *e)
 					: archive_command_name(worker->peer.job->command));
 }
 
+/* Returns whether one of the two paths is the other one, or lies within it. */
+static bool is_same_archive(const struct worker *worker, const struct archive_request *rq)
+{
+	const char *a = worker->peer.job->line.s, *b = rq->line.s;
+	size_t n = 0;
+
+	while (a[n] && a[n] == b[n])
+		n++;
+	if (a[n] && b[n])
+		return false;
+	return a[n] == b[n] || a[n] == '/' || b[n] == '/' || (n > 0 && a[n - 1] == '/');
+}
+
 /* Returns 0 if @rq may start, or may wait for a worker that is about to end. Else returns -EBUSY.
  */
 static int check_workers(struct runner *runner, const struct archive_request *rq, struct err *e)
@@ -250,12 +263,13 @@ static int check_workers(struct runner *runner, const struct archive_request *rq
 	struct worker *worker = runner->worker;
 
 	list_each_entry (struct worker, stuck, &runner->set_aside, link)
-		if (strcmp(stuck->peer.job->line.s, rq->line.s) == 0 ||
-		    !(stuck->is_daily || rq->is_daily))
+		if (is_same_archive(stuck, rq) ||
+		    !(stuck->is_daily || stuck->peer.job->command == ARCHIVE_DAILY ||
+		      rq->is_daily || rq->command == ARCHIVE_DAILY))
 			return explain_hang(stuck, e);
 	if (!worker && !runner->next)
 		return 0;
-	if (worker && is_overdue(worker, ENDING_MS))
+	if (worker && !worker->is_daily && is_overdue(worker, ENDING_MS))
 		return explain_hang(worker, e);
 	if (worker && !runner->next && !rq->is_daily &&
 	    (worker->is_daily || worker->peer.job->is_cancelled ||
@@ -298,12 +312,29 @@ static void admit_next(struct runner *runner)
 
 /* ---- watching and ending a job ---- */
 
+static int64_t idle_limit_ms(const struct archive_job *job)
+{
+	return job->command == ARCHIVE_LOOK && ENDING_MS < IDLE_MS ? ENDING_MS : IDLE_MS;
+}
+
+/* Returns whether the cancelled @worker has had enough time to end. @rq waits for it, or is NULL.
+ * Behind a daily job, a user waits for a slow disk as long as the user's own job would. */
+static bool has_lost_patience(const struct worker *worker, const struct archive_request *rq)
+{
+	const int64_t idle_ms = archive_job_idle_ms(worker->peer.job);
+
+	if (!worker->is_daily)
+		return is_overdue(worker, ENDING_MS);
+	if (rq && is_same_archive(worker, rq))
+		return idle_ms >= idle_limit_ms(worker->peer.job);
+	return idle_ms >= ENDING_MS || is_overdue(worker, ENDING_MS);
+}
+
 /* Returns 0, or the reason for which the job must be cancelled. */
 static int check_job(struct runner *runner, struct err *e)
 {
 	const struct archive_job *job = runner->worker->peer.job;
-	const int64_t limit_ms =
-	    job->command == ARCHIVE_LOOK && ENDING_MS < IDLE_MS ? ENDING_MS : IDLE_MS;
+	const int64_t limit_ms = idle_limit_ms(job);
 
 	if (runner->is_stopping)
 		return explain_stop(e);
@@ -321,16 +352,6 @@ static void release_worker(struct runner *runner)
 	uv_timer_stop(&runner->watch);
 }
 
-/* Nobody watches a daily job, so its disk may have hung long before the cancellation. */
-static bool is_stuck(const struct worker *worker)
-{
-	const struct archive_job *job = worker->peer.job;
-
-	return archive_job_waits_for_disk(job) &&
-	       (is_overdue(worker, ENDING_MS) ||
-		(worker->is_daily && archive_job_idle_ms(job) >= ENDING_MS));
-}
-
 static void watch_job(struct runner *runner)
 {
 	struct worker *worker = runner->worker;
@@ -344,7 +365,8 @@ static void watch_job(struct runner *runner)
 		archive_job_check(worker->peer.job, &e);
 		announce(worker, take_current(runner), ARCHIVE_FAILED, &e);
 	}
-	if (!runner->current && is_stuck(worker)) {
+	if (!runner->current && archive_job_waits_for_disk(worker->peer.job) &&
+	    has_lost_patience(worker, runner->next)) {
 		assert(worker->peer.job->is_cancelled);
 		list_add_tail(&runner->set_aside, &worker->link);
 		release_worker(runner);

@@ -267,7 +267,8 @@ static int take_lock(struct archive_folder *folder, struct err *e)
 	}
 	r = folder->lock < 0 ? 0 : ON_DISK_ERRNO(job, flock(folder->lock, operation | LOCK_NB));
 	/* SMB answers with EACCES. */
-	if (r == -EWOULDBLOCK || r == -EACCES)
+	job->findings.is_in_use = r == -EWOULDBLOCK || r == -EACCES;
+	if (job->findings.is_in_use)
 		return err_set(
 		    e, -EBUSY,
 		    "another peer or program is using the archive, and has locked %.250s; "

@@ -279,10 +279,8 @@ static int rewrite_some(struct prune *prune, uint32_t *end, struct err *e)
 /* Removes old snapshots, and then marks what the others reach. */
 static int thin(struct prune *prune, struct err *e)
 {
-	int r = refuse_new_damage(prune, e);
+	const int r = archive_thinning_run(&prune->folder, e);
 
-	if (r == 0)
-		r = archive_thinning_run(&prune->folder, e);
 	return r < 0 ? r : archive_survey_run(&prune->folder, e);
 }
 

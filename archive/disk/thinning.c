@@ -37,19 +37,27 @@ static bool is_complete(const struct thinning *thinning, size_t index)
 	return archive_folder_is_complete(thinning->folder->snapshots[index]);
 }
 
-/* Returns the complete snapshot before @index, which has a ticket if @needs_ticket, or NONE. */
-static size_t find_previous(const struct thinning *thinning, size_t index, bool needs_ticket)
+/* What find_previous asks of a snapshot. */
+enum need {
+	NEEDS_CONTENT = 1 << 0, /* It is complete. */
+	NEEDS_TICKET = 1 << 1,
+};
+
+/* Returns the last snapshot before @index that fulfils all @needs, or NONE. */
+static size_t find_previous(const struct thinning *thinning, size_t index, unsigned needs)
 {
 	while (index-- > 0)
-		if (is_complete(thinning, index) &&
-		    (!needs_ticket || thinning->tickets[index] != TICKET_NONE))
+		if (archive_folder_time_of(thinning->folder->snapshots[index]) != 0 &&
+		    (!(needs & NEEDS_CONTENT) || is_complete(thinning, index)) &&
+		    (!(needs & NEEDS_TICKET) || thinning->tickets[index] != TICKET_NONE))
 			return index;
 	return NONE;
 }
 
 /* ---- mass losses ---- */
 
-/* Earlier versions do not count, since they hide a loss until they expire. */
+/* Earlier versions do not count, since they hide a loss until they expire. After the survey,
+ * a tree lacks only what its snapshot admits. */
 static int visit_present(void *packs, struct pin *pin, const char *line, size_t n, struct err *e)
 {
 	struct cid root;
@@ -57,10 +65,10 @@ static int visit_present(void *packs, struct pin *pin, const char *line, size_t 
 			  ? proof_tree(packs, &root, PROOF_QUICK, e)
 			  : 1;
 
-	return r < 0 ? r : r == 0;
+	return r < 0 ? r : 0;
 }
 
-/* Gives @mark to the blocks of the present pins of a snapshot. Returns 0, 1 if some of them are
+/* Gives @mark to the blocks of the present pins of a snapshot. Returns 0, 1 if some pins are
  * unknown, or -errno. */
 static int mark_present(struct archive_folder *folder, size_t index, unsigned mark, struct err *e)
 {
@@ -104,7 +112,8 @@ static bool marks_show_loss(const struct packs *packs)
 static int find_loss(const struct thinning *thinning, size_t old, size_t new, struct err *e)
 {
 	struct archive_folder *folder = thinning->folder;
-	const size_t before = find_previous(thinning, old, false);
+	const size_t before =
+	    find_previous(thinning, old, is_complete(thinning, old) ? NEEDS_CONTENT : 0);
 	int r;
 
 	packs_unmark_all(folder->packs, ALL_MARKS);
@@ -118,25 +127,40 @@ static int find_loss(const struct thinning *thinning, size_t old, size_t new, st
 	return r != 0 ? r : marks_show_loss(folder->packs);
 }
 
-/* Compares the snapshot @new with the one before it. If the command is interrupted, the ticket is
- * still new, so the next prune repeats that. */
-static int settle(struct thinning *thinning, size_t new, struct err *e)
+static int keep_if_lost(struct thinning *thinning, size_t old, size_t new, struct err *e)
 {
 	struct archive_folder *folder = thinning->folder;
-	const size_t old = is_complete(thinning, new) ? find_previous(thinning, new, true) : NONE;
-	int r = old == NONE ? 0 : find_loss(thinning, old, new, e);
+	const int r = find_loss(thinning, old, new, e);
 
-	if (r > 0) {
-		assert(thinning->tickets[old] == TICKET_SETTLED);
-		log_info("keeping the snapshot %s until you remove it, since the next one lacks "
-			 "much of its content",
-			 folder->snapshots[old]);
-		thinning->tickets[old] = TICKET_NONE;
-		folder->job->findings.n_kept++;
-		r = archive_tickets_withdraw(folder, folder->snapshots[old], e);
-	}
+	if (r <= 0)
+		return r;
+	assert(thinning->tickets[old] == TICKET_SETTLED);
+	log_info(
+	    "keeping the snapshot %s until you remove it, since the next one lacks much of its "
+	    "content",
+	    folder->snapshots[old]);
+	thinning->tickets[old] = TICKET_NONE;
+	folder->job->findings.n_kept++;
+	return archive_tickets_withdraw(folder, folder->snapshots[old], e);
+}
+
+/* Compares the snapshot @new with those whose successor it is. If the command is interrupted, the
+ * ticket is still new, so the next prune repeats that. */
+static int settle(struct thinning *thinning, size_t new, struct err *e)
+{
+	const size_t last = find_previous(thinning, new, NEEDS_TICKET);
+	const size_t last_complete = find_previous(thinning, new, NEEDS_CONTENT | NEEDS_TICKET);
+	int r = 0;
+
+	/* After months in which one pin was lost, only incomplete snapshots have the new files. */
+	if (last != last_complete)
+		r = keep_if_lost(thinning, last, new, e);
+	if (r == 0 && last_complete != NONE && is_complete(thinning, new))
+		r = keep_if_lost(thinning, last_complete, new, e);
+	if (r < 0)
+		return r;
 	thinning->tickets[new] = TICKET_SETTLED;
-	return r < 0 ? r : archive_tickets_settle(folder, folder->snapshots[new], e);
+	return archive_tickets_settle(thinning->folder, thinning->folder->snapshots[new], e);
 }
 
 /* ---- retention ---- */
@@ -186,7 +210,8 @@ static int spare_recent(struct thinning *thinning, size_t index, struct err *e)
 	size_t firsts[THINNING_MONTHS], n_days = 0, n_months = 0;
 	size_t first_recent = 0; /* All snapshots from this one on stay, also incomplete ones. */
 
-	for (; index != NONE; index = find_previous(thinning, index, true)) {
+	for (; index != NONE;
+	     index = find_previous(thinning, index, NEEDS_CONTENT | NEEDS_TICKET)) {
 		struct date date;
 		size_t month;
 		const int r = find_date(thinning->folder, index, &date, e);
@@ -251,7 +276,8 @@ static int thin(struct thinning *thinning, struct err *e)
 	r = spare_recent(thinning, newest, e);
 	if (r == 0)
 		r = archive_job_check(folder->job, e);
-	return r < 0 ? r : remove_with_tickets(thinning, e);
+	/* The prune reports the damage. */
+	return r < 0 || folder->packs->n_found_bad > 0 ? r : remove_with_tickets(thinning, e);
 }
 
 int archive_thinning_run(struct archive_folder *folder, struct err *e)

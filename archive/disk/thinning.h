@@ -9,8 +9,10 @@
  * a wrong date makes snapshots old.
  *
  * Invariants:
- * - A snapshot is removed only when the next complete one of this peer has been compared with it.
- * - Nothing is removed while the newest snapshot of this peer is incomplete.
+ * - A snapshot is removed only when the next one of this peer has been compared with it. For a
+ *   complete snapshot, that is the next complete one.
+ * - Nothing is removed while the newest snapshot of this peer is incomplete, or after the command
+ *   has found damage.
  *
  * Only the worker of the job calls it.
  */

@@ -12,13 +12,17 @@
 #define LOG_AREA "archive"
 #include "util/log.h"
 
-#define NEW_SUFFIX ".new"
+#define SUFFIX_MAX sizeof(".kept")
 #define CHECKED_PREFIX "checked-"
 #define MONTH_LEN ((int)sizeof("2026-12") - 1)
 
 /* The name of a file in the folder of tickets. */
 struct mark {
-	char s[NAME_MAX + sizeof(NEW_SUFFIX)];
+	char s[NAME_MAX + SUFFIX_MAX];
+};
+
+static const char *const suffixes[] = {
+	[TICKET_SETTLED] = "", [TICKET_NEW] = ".new", [TICKET_WITHDRAWN] = ".kept"
 };
 
 static struct path tickets_path(const struct archive_folder *folder)
@@ -26,11 +30,11 @@ static struct path tickets_path(const struct archive_folder *folder)
 	return path_in(folder->path.s, folder->job->tickets);
 }
 
-static struct mark new_ticket(const char *snapshot)
+static struct mark mark_of(const char *snapshot, enum ticket ticket)
 {
 	struct mark mark;
 
-	snprintf(mark.s, sizeof(mark.s), "%s" NEW_SUFFIX, snapshot);
+	snprintf(mark.s, sizeof(mark.s), "%s%s", snapshot, suffixes[ticket]);
 	return mark;
 }
 
@@ -59,15 +63,17 @@ static int list_marks(struct archive_folder *folder, struct buf *names, struct e
 static enum ticket find_snapshot(const struct archive_folder *folder, const char *name,
 				 size_t *ret_index)
 {
-	const bool is_new = archive_io_has_suffix(name, NEW_SUFFIX);
+	enum ticket ticket = TICKET_WITHDRAWN;
 	struct mark snapshot;
 
+	while (!archive_io_has_suffix(name, suffixes[ticket]))
+		ticket--;
 	snprintf(snapshot.s, sizeof(snapshot.s), "%.*s",
-		 (int)(strlen(name) - (is_new ? strlen(NEW_SUFFIX) : 0)), name);
+		 (int)(strlen(name) - strlen(suffixes[ticket])), name);
 	if (archive_folder_time_of(snapshot.s) == 0 ||
 	    !archive_folder_has_snapshot(folder, snapshot.s, ret_index))
 		return TICKET_NONE;
-	return is_new ? TICKET_NEW : TICKET_SETTLED;
+	return ticket;
 }
 
 int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struct err *e)
@@ -86,18 +92,20 @@ int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struc
 		goto out;
 	}
 	findings->is_check_due = findings->has_counted = true;
-	findings->n_snapshots = findings->n_kept = folder->n_snapshots;
+	findings->n_snapshots = folder->n_snapshots;
+	findings->n_kept = 0;
 	buf_each_text (name, &names) {
 		size_t index;
 		const enum ticket ticket = find_snapshot(folder, name, &index);
 
 		findings->is_check_due &= strcmp(name, checked.s) != 0;
-		if (ticket == TICKET_NONE)
-			continue;
-		findings->n_kept -= tickets[index] == TICKET_NONE;
-		/* A file system whose rename copies can leave both names. */
-		if (tickets[index] != TICKET_NEW)
+		if (ticket != TICKET_NONE && ticket > tickets[index])
 			tickets[index] = ticket;
+	}
+	for (size_t i = 0; i < folder->n_snapshots; i++) {
+		if (tickets[i] == TICKET_WITHDRAWN)
+			tickets[i] = TICKET_NONE;
+		findings->n_kept += tickets[i] == TICKET_NONE;
 	}
 	*ret = tickets;
 out:
@@ -144,29 +152,33 @@ void archive_tickets_issue(struct archive_folder *folder)
 
 	if (!folder->job->tickets[0])
 		return;
-	r = create_mark(folder, new_ticket(name).s);
+	r = create_mark(folder, mark_of(name, TICKET_NEW).s);
 	if (r < 0)
 		log_warn("cannot mark the snapshot %s as a daily one: %s; it stays until you "
 			 "remove it",
 			 name, strerror(-r));
 }
 
-int archive_tickets_settle(struct archive_folder *folder, const char *name, struct err *e)
+static int change_ticket(struct archive_folder *folder, const char *name, enum ticket from,
+			 enum ticket to, struct err *e)
 {
 	const struct path tickets = tickets_path(folder);
-	const int r = ON_DISK_ERRNO(folder->job, rename(path_in(tickets.s, new_ticket(name).s).s,
-							path_in(tickets.s, name).s));
+	const int r = ON_DISK_ERRNO(folder->job, rename(path_in(tickets.s, mark_of(name, from).s).s,
+							path_in(tickets.s, mark_of(name, to).s).s));
 
 	return r < 0 ? archive_io_fail(e, r, "write to", tickets.s) : 0;
 }
 
+int archive_tickets_settle(struct archive_folder *folder, const char *name, struct err *e)
+{
+	return change_ticket(folder, name, TICKET_NEW, TICKET_SETTLED, e);
+}
+
 int archive_tickets_withdraw(struct archive_folder *folder, const char *name, struct err *e)
 {
-	const struct path tickets = tickets_path(folder);
-	const int r = remove_mark(folder, name);
+	const int r = change_ticket(folder, name, TICKET_SETTLED, TICKET_WITHDRAWN, e);
 
-	return r < 0 ? archive_io_fail(e, r, "write to", tickets.s)
-		     : archive_io_sync_folder(folder->job, tickets.s, e);
+	return r < 0 ? r : archive_io_sync_folder(folder->job, tickets_path(folder).s, e);
 }
 
 void archive_tickets_drop_stale(struct archive_folder *folder)

@@ -3,10 +3,11 @@
  *
  *   TIME.car         a *ticket*: this peer has saved that snapshot, and may remove it
  *   TIME.car.new     the same, but it has not yet been compared with the one before (thinning.h)
+ *   TIME.car.kept    the ticket is withdrawn, also in a copy of the archive that still has it
  *   checked-YYYY-MM  this peer has checked the archive in that month
  *
- * Invariant: a lost or missing file only makes the peer keep or check more. So a mark that cannot
- * be written fails no command.
+ * A missing ticket or check only makes the peer keep or check more. So a save or a check does not
+ * fail if it cannot leave its mark.
  *
  * Only the worker of the job calls these functions. Those that leave marks do nothing unless the
  * job is a step of a daily run.
@@ -15,10 +16,12 @@
 
 #include "archive/disk/folder.h"
 
+/* If a snapshot has several marks, the highest one counts. */
 enum ticket {
 	TICKET_NONE,
-	TICKET_NEW,
 	TICKET_SETTLED,
+	TICKET_NEW,
+	TICKET_WITHDRAWN, /* archive_tickets_read gives TICKET_NONE for it. */
 };
 
 /* Reads the ticket of each of folder->snapshots into a new array, which the caller frees. It also
@@ -31,10 +34,11 @@ void archive_tickets_issue(struct archive_folder *folder);
 /* Turns the new ticket of the snapshot @name into a settled one. Returns 0 or -errno. */
 int archive_tickets_settle(struct archive_folder *folder, const char *name, struct err *e);
 
-/* Durably removes the settled ticket of @name, so that the snapshot stays. Returns 0 or -errno. */
+/* Durably withdraws the settled ticket of @name, so that the snapshot stays. Returns 0 or -errno.
+ */
 int archive_tickets_withdraw(struct archive_folder *folder, const char *name, struct err *e);
 
-/* Removes the tickets of snapshots that do not exist, and the marks of other months. */
+/* Removes the marks of snapshots that do not exist, and those of other months. */
 void archive_tickets_drop_stale(struct archive_folder *folder);
 
 /* Records that the check of this month is done, or with false, that it must be repeated. */

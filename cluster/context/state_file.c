@@ -34,11 +34,11 @@ int state_file_load(const char *folder, const char *name, size_t max, bool is_of
 	return 0;
 }
 
-int state_file_read(const struct cluster *cluster, const char *name, size_t max, json_t **ret)
+int state_file_read_in(const struct cluster *cluster, const char *folder, const char *name,
+		       size_t max, json_t **ret)
 {
 	struct buf text = BUF_INIT(0);
-	const int r =
-	    state_file_load(cluster->opt.data_folder, name, max, cluster->opt.offline, &text);
+	const int r = state_file_load(folder, name, max, cluster->opt.offline, &text);
 
 	if (r == 0)
 		*ret = text.len > 0 ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
@@ -46,10 +46,14 @@ int state_file_read(const struct cluster *cluster, const char *name, size_t max,
 	return r;
 }
 
-int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,
-		     struct err *e)
+int state_file_read(const struct cluster *cluster, const char *name, size_t max, json_t **ret)
 {
-	const struct path path = path_in(cluster->opt.data_folder, name);
+	return state_file_read_in(cluster, cluster->opt.data_folder, name, max, ret);
+}
+
+int state_file_write_in(const char *folder, const char *name, const json_t *doc, struct err *e)
+{
+	const struct path path = path_in(folder, name);
 	/* If memory is short, json_dumps can omit a key, and still succeed. */
 	const size_t n = doc ? json_dumpb(doc, NULL, 0, JSON_COMPACT) : 0;
 	char *text = n > 0 ? malloc(n) : NULL;
@@ -61,4 +65,10 @@ int state_file_write(const struct cluster *cluster, const char *name, const json
 		r = err_sys(e, -ENOMEM, "cannot write %s", path.s);
 	free(text);
 	return r;
+}
+
+int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,
+		     struct err *e)
+{
+	return state_file_write_in(cluster->opt.data_folder, name, doc, e);
 }

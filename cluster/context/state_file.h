@@ -33,3 +33,8 @@ int state_file_read(const struct cluster *cluster, const char *name, size_t max,
  * -errno. If @doc is NULL, as after a failed json_pack, the result is -ENOMEM. */
 int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,
 		     struct err *e);
+
+/* These two do the same in @folder. */
+int state_file_read_in(const struct cluster *cluster, const char *folder, const char *name,
+		       size_t max, json_t **ret);
+int state_file_write_in(const char *folder, const char *name, const json_t *doc, struct err *e);

@@ -548,9 +548,6 @@ _lmdb/last-save_
 	This file has the times and the verdict of the last saves to an archive, and
 	whether one is damaged.
 
-_lmdb/daily_
-	This file has the paths of _archive/daily_, and the days of their last runs.
-
 _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
 	The mount shows these under the same names. Older lines are in _audit.old_
 	and _events.old_, and still older changes in _audit.kept_.
@@ -588,6 +585,10 @@ _store-id_
 	This file identifies the pinset, so that a missing data disk is noticed. If
 	it is unreadable, the pinset counts as missing. _health/problems_ says how
 	to get it back. In crdt mode, deleting the file gives up the missing pins.
+
+_daily-archives_
+	This file has the paths of _archive/daily_, and the days of their last runs.
+	It is not in _lmdb/_, so that backups continue if that folder is replaced.
 
 _kubo-network_, _swarm.key_, _revoked-keys_
 	These have the word *private* or *open*, the key of PRIVACY, and the

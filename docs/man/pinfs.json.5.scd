@@ -312,10 +312,11 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 *daily_archives* = []
 	This string or list has up to 16 absolute paths that get daily backups. Each
 	new one acts like one write to _archive/daily_; see *pinfs-tree*(7). A
-	refusal is the problem *daily_failed*, and the peer tries again each hour. A
-	path that leaves the setting gets no more backups. After a write of *off*,
-	it gets none until you write it to _archive/daily_, or start once without
-	it. _config/service.json_ in the mount hides the value.
+	refusal is the problem *daily_failed*, and the peer tries again at its next
+	start, or each hour if the folder does not exist. A path that leaves the
+	setting gets no more backups. After a write of *off*, it gets none until you
+	write it to _archive/daily_, or start once without it. _config/service.json_
+	in the mount hides the value.
 
 *http_rights* = "" (*pinfs --init* writes "mount")
 	With "mount", local users without a password have the same rights over HTTP

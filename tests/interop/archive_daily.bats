@@ -26,6 +26,7 @@ setup() {
 
 teardown() {
 	[ ! -e "$(mnt 2).pid" ] || kill -CONT "$(pid_of "$(mnt 2)")"
+	! have_kubo || kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
 	journey_log
 	[ ! -e "$M.pid" ] || pinfs_stop "$M"
 }
@@ -124,6 +125,15 @@ relink() {
 	wait_for 20 is_done
 	daily_says "kept until you remove them: [1-9]"
 
+	stage "they continue after the data folder was replaced"
+	pinfs_stop "$M"
+	rm -r "$C/lmdb" "$C/store-id"
+	set_day 16
+	start
+	write_note two
+	wait_for 20 is_done
+	is_calm
+
 	stage "off ends the backups and their reports"
 	archive_do daily off
 	set_day 100
@@ -134,6 +144,22 @@ relink() {
 	cat "$M"/{audit,events,config/service.json} "$M.log" >seen
 	grep '"command":"prune","daily":true' seen
 	fails grep "secret place" seen
+}
+
+@test "a user's command cancels a daily run, which is no failure" {
+	start
+	write_note one
+	kill -STOP "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
+	echo "the save waits for this" >"$M/files/note"
+	archive_do daily "$A"
+	wait_for 20 daily_says saving
+	refused "No such file" archive_do check "$A"
+	why_says "has no snapshot"
+	daily_says "until an hour after"
+	fails reported save_failed
+	kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
+	set_day 0 3700
+	wait_for 30 is_done
 }
 
 @test "an incomplete daily save says that it removes nothing, and names the pin" {
@@ -209,7 +235,7 @@ relink() {
 	wait_for 20 is_done "$second"
 	wait_for 20 daily_says "does not answer"
 	archive_do check "$second"
-	refused busy archive_do save "$hanging"
+	refused busy archive_do save "$hanging/"
 	why_says "does not answer"
 
 	stage "the backups continue when the disk answers"

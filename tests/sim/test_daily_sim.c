@@ -114,7 +114,7 @@ static void restart(void)
 	json_t *stored = daily_plan_to_json(&plan);
 
 	memset(&plan, 0, sizeof(plan));
-	assert_int_equal(0, daily_plan_load(&plan, stored, NULL, 0, NULL));
+	assert_int_equal(0, daily_plan_load(&plan, stored, NULL, 0, clock_s * 1000, NULL));
 	json_decref(stored);
 }
 
@@ -157,6 +157,8 @@ static void note_snapshot(struct disk *disk, bool is_own)
 	*new->path = f->job->snapshot;
 	/* Beside a save by hand, the database can seem lost. */
 	disk->n_excuses += is_own ? 0 : 2;
+	/* An incomplete snapshot can be the last one before a loss too. */
+	disk->n_excuses += new > disk->snapshots && !new[-1].is_complete &&new[-1].photos != photos;
 	if (counts(new) && old && old->photos != photos) {
 		const struct snapshot *before =
 		    complete_before(disk, (size_t)(old - disk->snapshots), false);
@@ -284,10 +286,10 @@ static void tick(void)
 	enum archive_command command;
 	const char *path;
 
-	daily_plan_begin(&plan, clock_s * 1000);
+	daily_plan_begin(&plan, true, clock_s * 1000);
 	while ((path = daily_plan_step(&plan, &command))) {
 		run_step(command, disk_at(path));
-		daily_plan_begin(&plan, clock_s * 1000);
+		daily_plan_begin(&plan, true, clock_s * 1000);
 	}
 }
 

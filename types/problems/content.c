@@ -302,7 +302,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "{if lacks_pins}If the cluster has lost its pins, first bring them back with `echo "
 		    "FOLDER > archive/restore`. {end}{unless daily}Save again with `echo FOLDER > "
 		    "archive/save`; if that fails, archive/result says why{end}{if daily}pinfs tries "
-		    "again each hour, and `cat archive/daily` says why this daily backup has failed{end}",
+		    "again each hour, and `cat archive/daily` says why this daily backup has failed. "
+		    "To end daily backups, write off to archive/daily{end}",
 		    .unless = "pins_missing" },
 		  { ". ",
 		    "Until a save is complete, daily backups remove no old snapshots, so their disk can "
@@ -317,12 +318,20 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	[PROBLEM_DAILY_FAILED] = {
 		"daily_failed", SEVERITY_WARNING,
 		"{if refused}a path of the setting fuse.daily_archives was refused at {time} ({reason}), "
-		"so it gets no backups{end}{unless refused}the daily backup at {time} has failed in its "
-		"step \"{step}\" ({reason}){end}",
+		"so it gets no backups{end}{if step}the daily backup at {time} has failed in its step "
+		"\"{step}\" ({reason}){end}{if killed}pinfs was repeatedly killed during a daily "
+		"backup, until {time}{end}{if unfinished}the last {unfinished} daily backups to one "
+		"disk have saved, but were interrupted before they could check the archive and remove "
+		"old snapshots{end}",
 		{ { ". ",
 		    "{if refused}The path must be absolute, and name an archive or an empty folder to "
-		    "which pinfs may write. {end}pinfs tries again each hour, and `cat archive/daily` has "
-		    "the whole error" } },
+		    "which pinfs may write. Correct that, and restart pinfs{end}{if step}pinfs tries "
+		    "again each hour, and `cat archive/daily` has the whole error{end}{if killed}Check "
+		    "that pinfs has enough memory; it tries again after an hour{end}{if unfinished}Keep "
+		    "the machine on and the disk connected until `cat archive/daily` says that it is "
+		    "done for today{end}" },
+		  { ". ", "If you no longer use that disk, end this report with: {command}",
+		    DISMISSES("daily_failed") } },
 	},
 	[PROBLEM_BACKUP_LATE] = {
 		"backup_late", SEVERITY_WARNING,

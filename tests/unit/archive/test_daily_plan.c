@@ -42,7 +42,7 @@ static enum archive_command step(void)
 {
 	enum archive_command command = NO_RUN;
 
-	daily_plan_begin(&plan, now);
+	daily_plan_begin(&plan, true, now);
 	daily_plan_step(&plan, &command);
 	return command;
 }
@@ -86,7 +86,7 @@ static void restart(char *setting)
 	json_t *stored = daily_plan_to_json(&plan);
 
 	memset(&plan, 0, sizeof(plan));
-	assert_int_equal(0, daily_plan_load(&plan, stored, &setting, setting != NULL, NULL));
+	assert_int_equal(0, daily_plan_load(&plan, stored, &setting, setting != NULL, now, NULL));
 	json_decref(stored);
 }
 
@@ -159,7 +159,7 @@ PLAN_TEST(an_error_is_retried_after_an_hour_and_without_a_second_snapshot)
 	add(USB);
 	pass(ARCHIVE_LOOK);
 	pass(ARCHIVE_SAVE);
-	fail_step(ARCHIVE_PRUNE, -EACCES);
+	fail_step(ARCHIVE_PRUNE, -EBUSY); /* SMB says that of a file that is open. */
 	assert_true(find_problem(PROBLEM_DAILY_FAILED, false));
 	now += DAILY_HOUR_MS - 1;
 	assert_int_equal(NO_RUN, step());
@@ -194,7 +194,8 @@ PLAN_TEST(an_absent_disk_and_a_held_lock_are_no_failures_and_are_tried_each_minu
 	end_with(ARCHIVE_FAILED, -ENOENT, (struct archive_findings){ .is_absent = true });
 	assert_int_equal(NO_RUN, step());
 	now += DAILY_MINUTE_MS;
-	fail_step(ARCHIVE_LOOK, -EBUSY);
+	assert_int_equal(ARCHIVE_LOOK, step());
+	end_with(ARCHIVE_FAILED, -EBUSY, (struct archive_findings){ .is_in_use = true });
 	assert_int_equal(NO_RUN, step());
 	assert_false(find_problem(PROBLEM_DAILY_FAILED, false));
 	now += DAILY_MINUTE_MS;
@@ -279,6 +280,67 @@ PLAN_TEST(a_path_of_the_setting_is_written_once_and_ends_when_it_leaves_the_sett
 	pass(ARCHIVE_DAILY);
 	restart(NULL);
 	assert_int_equal(NO_RUN, step());
+}
+
+PLAN_TEST(a_path_of_the_setting_is_written_at_once_and_not_again_after_its_folder_was_refused)
+{
+	char path[] = USB;
+
+	restart(path);
+	daily_plan_begin(&plan, false, now);
+	assert_string_equal(USB, daily_plan_step(&plan, &(enum archive_command){ NO_RUN }));
+	fail_step(ARCHIVE_DAILY, -ENOTEMPTY);
+	now += 100 * DAY_MS;
+	assert_int_equal(NO_RUN, step());
+	assert_true(find_problem(PROBLEM_DAILY_FAILED, false));
+}
+
+PLAN_TEST(an_hourly_timer_of_ones_own_does_not_end_the_daily_backups)
+{
+	add(USB);
+	for (unsigned hour = 0; hour < 12; hour++, now += DAILY_HOUR_MS - 1000) {
+		daily_plan_postpone(&plan, now);
+		assert_int_equal(NO_RUN, step());
+	}
+	daily_plan_postpone(&plan, now);
+	now += DAILY_HOUR_MS - 1000;
+	daily_plan_postpone(&plan, now);
+	assert_int_equal(NO_RUN, step());
+	now += 10 * DAILY_MINUTE_MS;
+	pass_run();
+}
+
+PLAN_TEST(runs_that_never_get_beyond_their_save_are_a_problem)
+{
+	add(USB);
+	for (unsigned day = 0; day < DAILY_UNFINISHED_MAX; day++) {
+		assert_false(find_problem(PROBLEM_DAILY_FAILED, false));
+		now += DAY_MS;
+		pass(ARCHIVE_LOOK);
+		pass(ARCHIVE_SAVE);
+		fail_step(ARCHIVE_PRUNE, -ECANCELED);
+		restart(NULL);
+	}
+	assert_true(find_problem(PROBLEM_DAILY_FAILED, false));
+	pass(ARCHIVE_LOOK);
+	pass(ARCHIVE_PRUNE);
+	assert_false(find_problem(PROBLEM_DAILY_FAILED, false));
+}
+
+PLAN_TEST(a_killed_run_is_repeated_at_once_but_after_a_second_kill_only_hourly)
+{
+	add(USB);
+	pass(ARCHIVE_LOOK);
+	restart(NULL);
+	assert_false(find_problem(PROBLEM_DAILY_FAILED, false));
+	pass(ARCHIVE_LOOK);
+	restart(NULL);
+	assert_true(find_problem(PROBLEM_DAILY_FAILED, false));
+	assert_int_equal(NO_RUN, step());
+	now += DAILY_HOUR_MS;
+	pass_run();
+	restart(NULL);
+	assert_false(find_problem(PROBLEM_DAILY_FAILED, false));
 }
 
 /* ---- late and damaged backups ---- */

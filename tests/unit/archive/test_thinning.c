@@ -107,6 +107,56 @@ ARCHIVE_TEST(a_loss_counts_although_the_folder_is_still_pinned_as_an_earlier_ver
 	assert_int_equal(2 + THINNING_DAYS, f->job->findings.n_snapshots);
 }
 
+ARCHIVE_TEST(the_snapshot_before_a_loss_also_stays_in_a_copy_that_has_received_no_deletions)
+{
+	const struct model_block *photos = model_pin_file(f, "photos", 4, 1000);
+	struct path last_good;
+
+	begin(f);
+	last_good = save_next_day(f);
+	model_unpin(f, photos);
+	save_next_day(f);
+	assert_run(f, ARCHIVE_PRUNE, 0);
+	fixture_write(path_in(path_in(f->folder.s, TICKETS).s, basename(last_good.s)).s, "", 0);
+	let_a_month_pass(f);
+	assert_run(f, ARCHIVE_PRUNE, 0);
+	assert_true(exists(&last_good));
+}
+
+ARCHIVE_TEST(of_several_incomplete_snapshots_only_the_last_one_before_a_loss_stays)
+{
+	struct model_block *lost = model_leaf(f, 10);
+	const struct model_block *photos;
+	struct path snapshots[4];
+
+	begin(f);
+	model_pin(f, lost, "lost")->reach = FIXTURE_LOST;
+	photos = model_pin_file(f, "photos", 4, 1000);
+	for (unsigned day = 0; day < 4; day++) {
+		if (day == 2)
+			model_unpin(f, photos);
+		f->time += DAY_S;
+		assert_run(f, ARCHIVE_SAVE, -EIO);
+		snapshots[day] = f->job->snapshot;
+	}
+	model_unpin(f, lost);
+	save_next_day(f);
+	let_a_month_pass(f);
+	assert_run(f, ARCHIVE_PRUNE, 0);
+	for (unsigned day = 0; day < 4; day++)
+		assert_int_equal(day == 1, exists(&snapshots[day]));
+}
+
+ARCHIVE_TEST(nothing_is_removed_if_the_comparison_finds_damage)
+{
+	begin(f);
+	save_next_day(f);
+	let_a_month_pass(f);
+	fixture_rot(f, &f->dump);
+	assert_run(f, ARCHIVE_PRUNE, -EIO);
+	assert_int_equal(2 + THINNING_DAYS, count_snapshots(f));
+}
+
 ARCHIVE_TEST(nothing_is_removed_while_the_newest_daily_snapshot_is_incomplete)
 {
 	struct model_block *lost = model_leaf(f, 10);
