@@ -28,7 +28,6 @@
  * the data folder. */
 #define PLAN_FILE "daily-archives"
 #define PLAN_FILE_MAX ((size_t)1 << 20)
-#define TICKETS_PREFIX "daily-"
 
 struct archive {
 	struct cluster *cluster;
@@ -37,7 +36,7 @@ struct archive {
 	/* Only the loop uses these. */
 	struct archive_request step; /* of the daily run */
 	bool has_step;               /* The runner has not answered it yet. */
-	char tickets[sizeof(TICKETS_PREFIX) + PEERID_TEXT_MAX];
+	char tickets[sizeof(ARCHIVE_TICKETS_PREFIX) + PEERID_TEXT_MAX];
 
 	/* Only the loop changes the following fields. It takes the lock for that, and other threads
 	 * take it to read. */
@@ -328,7 +327,7 @@ int archive_new(const struct archive_options *options, struct archive **ret, str
 	archive->step = (struct archive_request){
 		.who.uid = CLUSTER_NO_UID, .check = check_step, .archive = archive, .is_daily = true
 	};
-	snprintf(archive->tickets, sizeof(archive->tickets), TICKETS_PREFIX "%s",
+	snprintf(archive->tickets, sizeof(archive->tickets), ARCHIVE_TICKETS_PREFIX "%s",
 		 peerid_text(&cluster_options(archive->cluster)->self).s);
 	last_save_read(archive->cluster, &archive->record);
 	r = load_plan(archive, options, e);

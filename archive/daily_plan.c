@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "types/time_name.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/rfc3339.h"
@@ -119,6 +120,7 @@ static void load_disk(struct daily_plan *plan, const json_t *entry, char *const 
 	disk->n_snapshots = (uint64_t)get_number(entry, "snapshots");
 	disk->n_kept = (uint64_t)get_number(entry, "kept");
 	disk->folder_key = (uint64_t)json_integer_value(json_object_get(entry, "folder"));
+	disk->loss_time = get_number(entry, "loss_time");
 	disk->n_unfinished = (unsigned)get_number(entry, "unfinished");
 	disk->n_killed = (unsigned)get_number(entry, "killed");
 	if (disk->n_killed >= KILLED_MAX)
@@ -157,15 +159,15 @@ int daily_plan_load(struct daily_plan *plan, json_t *stored, char *const *settin
 
 static json_t *disk_to_json(const struct daily_disk *disk, bool is_in_step)
 {
-	return json_pack("{sssbsbsIsIsIsIsbsbsIsIsIsIsI}", "path", disk->path.s, "in_setting",
-			 disk->is_in_setting, "off", disk->standing == DAILY_OFF, "added_ms",
-			 (json_int_t)disk->added_ms, "complete_ms", (json_int_t)disk->complete_ms,
-			 "saved_day", (json_int_t)disk->saved_day, "finished_day",
-			 (json_int_t)disk->finished_day, "incomplete", disk->is_incomplete,
-			 "counted", disk->has_counted, "snapshots", (json_int_t)disk->n_snapshots,
-			 "kept", (json_int_t)disk->n_kept, "folder", (json_int_t)disk->folder_key,
-			 "unfinished", (json_int_t)disk->n_unfinished, "killed",
-			 (json_int_t)disk->n_killed + is_in_step);
+	return json_pack(
+	    "{sssbsbsIsIsIsIsbsbsIsIsIsIsIsI}", "path", disk->path.s, "in_setting",
+	    disk->is_in_setting, "off", disk->standing == DAILY_OFF, "added_ms",
+	    (json_int_t)disk->added_ms, "complete_ms", (json_int_t)disk->complete_ms, "saved_day",
+	    (json_int_t)disk->saved_day, "finished_day", (json_int_t)disk->finished_day,
+	    "incomplete", disk->is_incomplete, "counted", disk->has_counted, "snapshots",
+	    (json_int_t)disk->n_snapshots, "kept", (json_int_t)disk->n_kept, "folder",
+	    (json_int_t)disk->folder_key, "loss_time", (json_int_t)disk->loss_time, "unfinished",
+	    (json_int_t)disk->n_unfinished, "killed", (json_int_t)disk->n_killed + is_in_step);
 }
 
 json_t *daily_plan_to_json(const struct daily_plan *plan)
@@ -356,6 +358,7 @@ static void note_work(struct daily_run *run, struct daily_disk *disk,
 		disk->has_counted = true;
 		disk->n_snapshots = findings->n_snapshots;
 		disk->n_kept = findings->n_kept;
+		disk->loss_time = findings->loss_time;
 	}
 	disk->folder_key = findings->folder_key;
 	if (run->step == disk->failed_step)
@@ -439,21 +442,22 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 		return "due; it begins when this peer has pins, has caught up, and runs no other "
 		       "backup";
 	if (disk->outcome == DAILY_ABSENT)
-		return "waiting for the disk; if a new one is there, write this path once more";
+		return "waiting for the disk; on a new disk, create this folder, and write its "
+		       "path once more";
 	if (disk->outcome == DAILY_DEFERRED)
 		return "waiting, since the archive is in use or its disk does not answer";
 	return disk->rest.until_ms == INT64_MAX
 		   ? "refused; remove the cause, and restart pinfs or write this path"
-		   : "waiting to try again within an hour";
+		   : "waiting to try again within an hour, or at once if you write this path";
 }
 
 static int render_disk(const struct daily_plan *plan, const struct daily_disk *disk,
 		       const struct last_save *record, int64_t now_ms, struct buf *out)
 {
-	char time[RFC3339_LEN + 1] = "none";
+	char time[RFC3339_LEN + 1] = "none", loss[TIME_NAME_MAX];
 	int r;
 
-	if (disk->complete_ms > 0)
+	if (disk->complete_ms > 0 && !(disk->has_counted && disk->n_snapshots == 0))
 		rfc3339_format(disk->complete_ms / 1000, time);
 	r = buf_printf(out, "%s\n  state: %s\n  last complete backup: %s\n", disk->path.s,
 		       describe_state(plan, disk, now_ms), time);
@@ -461,6 +465,8 @@ static int render_disk(const struct daily_plan *plan, const struct daily_disk *d
 		r = buf_printf(
 		    out, "  snapshots: %" PRIu64 "\n  kept until you remove them: %" PRIu64 "\n",
 		    disk->n_snapshots, disk->n_kept);
+	if (r == 0 && disk->loss_time > 0 && time_name_format(disk->loss_time * 1000, loss) == 0)
+		r = buf_printf(out, "  last snapshot before a mass loss: %s\n", loss);
 	if (r == 0 && disk->failure.code < 0)
 		r = buf_printf(out, "  error: %s\n", disk->failure.msg);
 	if (r == 0 && last_save_is_damaged(record, disk->folder_key))

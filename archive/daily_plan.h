@@ -67,6 +67,7 @@ struct daily_disk {
 	unsigned n_killed; /* how often in a row the process has ended within a step */
 	bool has_counted;
 	uint64_t folder_key, n_snapshots, n_kept; /* see struct archive_findings */
+	int64_t loss_time;                        /* likewise */
 
 	/* A restart forgets these. */
 	enum daily_outcome outcome; /* of the last step */

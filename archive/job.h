@@ -23,6 +23,9 @@
 /* The largest number of entries in each list of the result. */
 #define ARCHIVE_LISTED_MAX 1000
 
+/* The name of a folder of tickets (disk/tickets.h) is this text and the ID of a peer. */
+#define ARCHIVE_TICKETS_PREFIX "daily-"
+
 enum archive_command {
 	ARCHIVE_SAVE,
 	ARCHIVE_RESTORE,
@@ -72,8 +75,9 @@ struct archive_findings {
 	bool is_absent; /* The command has failed, and packs/ is not there. */
 	bool is_in_use; /* Another command has the archive. */
 	bool is_check_due;
-	bool has_counted;             /* The two numbers are valid. */
+	bool has_counted;             /* The following numbers are valid. */
 	uint64_t n_snapshots, n_kept; /* all snapshots, and those without a ticket */
+	int64_t loss_time; /* of the last snapshot that was kept before a mass loss, or 0 */
 };
 
 struct archive_job_options {

@@ -66,7 +66,7 @@ struct remedy {
 	const char *when, *unless;
 };
 
-#define PROBLEM_REMEDIES_MAX 6
+#define PROBLEM_REMEDIES_MAX 7
 
 struct problem_type {
 	const char *name; /* Scripts rely on it. */

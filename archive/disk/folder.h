@@ -24,8 +24,8 @@ struct archive_folder {
 	size_t n_snapshots;
 	struct packs *packs; /* NULL for ARCHIVE_DAILY and ARCHIVE_LOOK */
 
-	/* private */
-	struct buf names; /* the memory of @snapshots */
+	/* private to archive/disk/ */
+	struct buf names; /* all names in the folder, and the memory of @snapshots */
 	int lock;
 };
 

@@ -51,12 +51,13 @@ static const char *advice_for(int r)
 	switch (r) {
 	case -ENOSPC:
 	case -EDQUOT:
-		return "free space on that disk and repeat the command; to shrink the archive, "
-		       "remove old snapshots and write its path to archive/prune, which deletes "
-		       "their content";
+		return "use a larger disk, or free space and repeat the command; to shrink the "
+		       "archive, remove old snapshots, but not the newest one, and write its path "
+		       "to "
+		       "archive/prune, which deletes their content";
 	case -EACCES:
 	case -EPERM:
-		return "give the user who runs pinfs access to the archive";
+		return "give the user who runs pinfs access to the archive, as with sudo chown -R";
 	case -EROFS:
 		return "mount that disk for writing, or choose another one";
 	case -ENOENT:

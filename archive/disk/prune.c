@@ -292,7 +292,8 @@ static int run(struct prune *prune, struct err *e)
 		return err_set(
 		    e, -ENOENT,
 		    "%.250s has no snapshot, so a prune would delete all of its content; "
-		    "write its path to archive/save first",
+		    "write its path to archive/save first. If that lacks space, start anew by "
+		    "deleting the files in its folder packs/",
 		    prune->folder.path.s);
 	r = archive_survey_run(&prune->folder, e);
 	if (r < 0)

@@ -130,6 +130,7 @@ static int find_loss(const struct thinning *thinning, size_t old, size_t new, st
 static int keep_if_lost(struct thinning *thinning, size_t old, size_t new, struct err *e)
 {
 	struct archive_folder *folder = thinning->folder;
+	struct archive_findings *findings = &folder->job->findings;
 	const int r = find_loss(thinning, old, new, e);
 
 	if (r <= 0)
@@ -140,7 +141,9 @@ static int keep_if_lost(struct thinning *thinning, size_t old, size_t new, struc
 	    "content",
 	    folder->snapshots[old]);
 	thinning->tickets[old] = TICKET_NONE;
-	folder->job->findings.n_kept++;
+	findings->n_kept++;
+	if (archive_folder_time_of(folder->snapshots[old]) > findings->loss_time)
+		findings->loss_time = archive_folder_time_of(folder->snapshots[old]);
 	return archive_tickets_withdraw(folder, folder->snapshots[old], e);
 }
 

@@ -94,6 +94,7 @@ int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struc
 	findings->is_check_due = findings->has_counted = true;
 	findings->n_snapshots = folder->n_snapshots;
 	findings->n_kept = 0;
+	findings->loss_time = 0;
 	buf_each_text (name, &names) {
 		size_t index;
 		const enum ticket ticket = find_snapshot(folder, name, &index);
@@ -103,14 +104,31 @@ int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struc
 			tickets[index] = ticket;
 	}
 	for (size_t i = 0; i < folder->n_snapshots; i++) {
-		if (tickets[i] == TICKET_WITHDRAWN)
+		if (tickets[i] == TICKET_WITHDRAWN) {
+			findings->loss_time = archive_folder_time_of(folder->snapshots[i]);
 			tickets[i] = TICKET_NONE;
+		}
 		findings->n_kept += tickets[i] == TICKET_NONE;
 	}
 	*ret = tickets;
 out:
 	buf_deinit(&names);
 	return r;
+}
+
+const char *archive_tickets_last_before_loss(struct archive_folder *folder)
+{
+	struct buf marks = BUF_INIT(0);
+	size_t index, end = 0; /* the index after the last such snapshot */
+
+	buf_each_text (name, &folder->names)
+		if (strncmp(name, ARCHIVE_TICKETS_PREFIX, strlen(ARCHIVE_TICKETS_PREFIX)) == 0)
+			archive_io_list(folder->job, path_in(folder->path.s, name).s, &marks, NULL);
+	buf_each_text (name, &marks)
+		if (find_snapshot(folder, name, &index) == TICKET_WITHDRAWN && index >= end)
+			end = index + 1;
+	buf_deinit(&marks);
+	return end > 0 ? folder->snapshots[end - 1] : NULL;
 }
 
 int archive_tickets_look(struct archive_job *job, struct err *e)

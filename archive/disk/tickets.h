@@ -28,6 +28,10 @@ enum ticket {
  * sets the findings of the job. Returns 0 or -errno. */
 int archive_tickets_read(struct archive_folder *folder, enum ticket **ret, struct err *e);
 
+/* Returns the name of the last snapshot that any peer has kept because a mass loss has followed it.
+ * Returns NULL if there is none, or its mark cannot be read. */
+const char *archive_tickets_last_before_loss(struct archive_folder *folder);
+
 /* Gives the snapshot that the job has just written a new ticket. */
 void archive_tickets_issue(struct archive_folder *folder);
 

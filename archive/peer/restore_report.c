@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "archive/disk/tickets.h"
 #include "archive/peer/restore_rules.h"
 #include "cluster/context/context.h"
 #include "store/history.h"
@@ -227,6 +228,12 @@ static void write_warning(const struct restore_report *report,
 		warn_of_older(&older->named, "folders or pins", text);
 	if (older->unnamed.n > 0)
 		warn_of_older(&older->unnamed, "unnamed pins", text);
+	if (report->before_loss) {
+		put(text, "A daily backup has noticed a mass loss after ");
+		put_name(text, report->before_loss);
+		put(text, ", so later snapshots can lack files. To bring back what it has:\n");
+		put_command(text, report->before_loss, "archive/restore");
+	}
 	if (older->unread) {
 		put(text, "Older snapshots may have more, because not all could be read, such as ");
 		put_name(text, older->unread);
@@ -278,12 +285,14 @@ static void write_problem(const struct restore_report *report, struct problems *
 {
 	const int64_t now_ms = clock_now_ns() / 1000000;
 
-	if (report->n_earlier == 0 && report->older.named.n == 0)
+	if (report->n_earlier == 0 && report->older.named.n == 0 && !report->before_loss)
 		return;
 	problems_add(problems, PROBLEM_RESTORE_PARTIAL, fact_time("time", now_ms * 1000000));
 	problems_set_period(problems, now_ms, now_ms);
 	if (report->older.named.n > 0)
 		add_older_facts(&report->older.named, problems);
+	if (report->before_loss)
+		problems_add_fact(problems, fact_text("before_loss", report->before_loss));
 	if (report->n_earlier > 0)
 		add_earlier_facts(report, problems);
 }
@@ -306,6 +315,11 @@ int restore_report_finish(struct restore_report *report, const struct archive_sn
 		r = older_pins_find(snapshot, &cluster, &report->older, e);
 		if (r < 0)
 			return r;
+		/* Folders that were emptied or overwritten have kept their names. */
+		report->before_loss = archive_tickets_last_before_loss(snapshot->folder);
+		if (report->before_loss &&
+		    strcmp(report->before_loss, basename(snapshot->path.s)) == 0)
+			report->before_loss = NULL;
 	}
 	write_warning(report, snapshot, &warning);
 	write_problem(report, &problems);

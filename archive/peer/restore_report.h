@@ -24,6 +24,7 @@ struct restore_report {
 	/* Where the first of them is in files/, and the command that sets it back. */
 	struct buf place, command;
 	struct older_pins older;
+	const char *before_loss; /* see archive_tickets_last_before_loss */
 };
 
 /* Lists @saved in the result and in the report if the pinset has it only as an earlier version, or

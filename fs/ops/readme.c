@@ -34,6 +34,8 @@ static const char readme[] =
     "archive/result\n"
     "  echo /mnt/usb/pinfs > archive/restore    brings back what is lacking; also: check, heal, "
     "prune\n"
+    "  pinfs -o archive=/mnt/usb/pinfs ~/old    shows all snapshots as folders, to copy single "
+    "files\n"
     "\n"
     "A pin tells the cluster to keep the content with a certain IPFS address, its CID. Pins are "
     "files, too:\n"

@@ -284,7 +284,8 @@ static int explain(struct job *job, int r)
 		job->status = 503;
 		return err_set(e, r,
 			       "The disk of this backup is not plugged in, or not mounted. Connect "
-			       "it to the machine of the peer.");
+			       "it to the machine of the peer. If it is a new disk, write its path "
+			       "to archive/daily once more.");
 	case EBUSY:
 		job->status = 503;
 		return err_set(e, r,

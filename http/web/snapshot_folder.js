@@ -61,7 +61,7 @@ async function showEntries(node, summary, place, snapshots, signal) {
 	const below = element('div');
 	const chosen = snapshots.find(({ name }) => name === place.snapshot);
 	const nothing = (title) => emptyBox(title, place.snapshot && element('a', { href: snapshotAddress({ ...place, snapshot: '' }) }, 'Look in all snapshots'));
-	const noMatch = () => nothing(place.text ? `No name here contains "${place.text}".` : 'This folder is empty.');
+	const noMatch = () => nothing(place.text ? `No name in this folder contains "${place.text}". Open a subfolder to search there.` : 'This folder is empty.');
 	const warning = (text) => element('p', { class: 'warning' }, text);
 	const entries = new Map(); // by their states
 

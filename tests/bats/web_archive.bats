@@ -311,7 +311,7 @@ browse() {
 		press Enter
 		wait cell 22 B
 		press Enter
-		wait No name here contains "TAX".
+		wait No name in this folder contains "TAX".
 		click link Saved files
 		click link later
 		wait This folder is empty.

@@ -146,6 +146,26 @@ relink() {
 	fails grep "secret place" seen
 }
 
+@test "after folders were emptied, a restore names the snapshot that was kept from before that loss" {
+	local before
+	start
+	mkdir "$M/files/docs"
+	seq 20000 >"$M/files/docs/thesis"
+	archive_do daily "$A"
+	wait_for 20 is_done
+	before=$(basename "$A"/*.car)
+	rm "$M/files/docs/thesis"
+	set_day 1
+	wait_for 20 is_done
+	daily_says "before a mass loss: ${before%.car}"
+	archive_do restore "$A"
+	reported restore_partial ".before_loss == \"$before\""
+	jq -r '.[].remedies[].command | strings | select(contains("archive/restore"))' "$M/health/problems.json" >pasted
+	(cd "$M" && ARCHIVE=$A bash -e "$OLDPWD/pasted")
+	jq -r '.earlier[].command' "$M/archive/result" | bash -e
+	seq 20000 | cmp - "$M/files/docs/thesis"
+}
+
 @test "a user's command cancels a daily run, which is no failure" {
 	start
 	write_note one

@@ -265,7 +265,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"snapshots have these folders or pins: {older}{end}{if more_older} and "
 		"{more_older} more{end}{if earlier}; these folders have returned only as earlier "
 		"versions, or under another name: {earlier}{end}{if more_earlier} and "
-		"{more_earlier} more{end}",
+		"{more_earlier} more{end}{if before_loss}; a daily backup has noticed a mass loss after "
+		"the snapshot {before_loss}, so later ones can lack files{end}",
 		{ { ". ",
 		    "To bring back {older}, set ARCHIVE to the folder of the archive, and run "
 		    "`{command}`",
@@ -276,6 +277,11 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "restore to see what is still missing",
 		    .command = "echo \"$ARCHIVE\"/{snapshot:word} > archive/restore",
 		    .when = "more_older" },
+		  { ". ",
+		    "To bring back what {before_loss} has, {unless older}set ARCHIVE to the folder of "
+		    "the archive, and {end}run `{command}`",
+		    .command = "echo \"$ARCHIVE\"/{before_loss:word} > archive/restore",
+		    .when = "before_loss" },
 		  { ". ", "You can copy from the saved state of {folder}, which `{command}` lists",
 		    .command = "ls {path:word}", .when = "earlier" },
 		  { ". ",
@@ -338,8 +344,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"there has been no complete backup for {days} days{if last_complete}; the last one was "
 		"at {last_complete}{end}",
 		{ { ". ",
-		    "{if daily}Connect and mount a disk of the daily backups; `cat archive/daily` says "
-		    "what each one waits for{end}{unless daily}Check the disk and the timer of your "
+		    "{if daily}Run `cat archive/daily`, which says what each disk waits for, "
+		    "such as being connected and mounted{end}{unless daily}Check the disk and the timer of your "
 		    "backups, or let pinfs make them with `echo FOLDER > archive/daily`{end}" },
 		  { ". ",
 		    "{if daily}To postpone this report by up to ten days, run{end}{unless daily}If you no "
