@@ -323,19 +323,24 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_DAILY_FAILED] = {
 		"daily_failed", SEVERITY_WARNING,
-		"{if refused}a path of the setting fuse.daily_archives was refused at {time} ({reason}), "
-		"so it gets no backups{end}{if step}the daily backup at {time} has failed in its step "
-		"\"{step}\" ({reason}){end}{if killed}pinfs was repeatedly killed during a daily "
-		"backup, until {time}{end}{if unfinished}the last {unfinished} daily backups to one "
-		"disk have saved, but were interrupted before they could check the archive and remove "
-		"old snapshots{end}",
+		"the daily backup at {time} was not finished{if refused}, because a path of the "
+		"setting fuse.daily_archives was refused ({reason}){end}{if step}, because its step "
+		"\"{step}\" has failed ({reason}){end}{if killed}, because pinfs was repeatedly "
+		"killed during it{end}{if unfinished}; the last {unfinished} backups to its disk have "
+		"saved, but were interrupted before they could check the archive and remove old "
+		"snapshots{end}",
 		{ { ". ",
-		    "{if refused}The path must be absolute, and name an archive or an empty folder to "
-		    "which pinfs may write. Correct that, and restart pinfs{end}{if step}pinfs tries "
-		    "again each hour, and `cat archive/daily` has the whole error{end}{if killed}Check "
-		    "that pinfs has enough memory; it tries again after an hour{end}{if unfinished}Keep "
-		    "the machine on and the disk connected until `cat archive/daily` says that it is "
-		    "done for today{end}" },
+		    "The path must be absolute, and name an archive or an empty folder to which pinfs "
+		    "may write. Correct that, and restart pinfs",
+		    .when = "refused" },
+		  { ". ", "pinfs tries again each hour, and `cat archive/daily` has the whole error",
+		    .when = "step" },
+		  { ". ", "Check that pinfs has enough memory; it tries again after an hour",
+		    .when = "killed" },
+		  { ". ",
+		    "Keep the machine on and the disk connected until `cat archive/daily` says that it "
+		    "is done for today",
+		    .when = "unfinished" },
 		  { ". ", "If you no longer use that disk, end this report with: {command}",
 		    DISMISSES("daily_failed") } },
 	},
