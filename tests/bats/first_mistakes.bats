@@ -33,7 +33,7 @@ write_to() {
 		fails why_says "all pins"
 	done
 	refused "Operation not permitted" write_to archive/backup
-	advises "write only to save, restore, check, heal, prune."
+	advises "write only to save, restore, check, heal, prune, daily."
 	refused "Operation not permitted" write_to backups/save
 	advises "touch creates one"
 	refused "No such file or directory" write_to status/copy
