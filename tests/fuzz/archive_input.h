@@ -45,7 +45,7 @@ static struct buf write_archive(const uint8_t *data, size_t n)
 {
 	const char *folder = crafted_folder();
 	struct buf parts[PART_NR] = { BUF_INIT(0) }, block = BUF_INIT(0);
-	struct crafted_pack pack = { BUF_INIT(0) };
+	struct crafted_pack pack = { BUF_INIT(0), BUF_INIT(0) };
 	struct pb_reader input = pb_reader_of(data, n);
 
 	for (n_blocks = 0; input.p < input.end && n_blocks < BLOCKS_MAX;) {
