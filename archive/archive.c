@@ -307,8 +307,7 @@ static int load_plan(struct archive *archive, const struct archive_options *opti
 			    now_ms(), e);
 	loaded = daily_plan_to_json(&archive->plan);
 	if (r == 0 && stored && !cluster->offline && !cluster->read_only &&
-	    !json_equal(stored, loaded) &&
-	    state_file_write_in(cluster->config_folder, PLAN_FILE, loaded, &failure) < 0)
+	    !json_equal(stored, loaded) && store_plan(archive, &archive->plan, &failure) < 0)
 		log_warn("%s", failure.msg);
 	json_decref(loaded);
 	json_decref(stored);

@@ -83,8 +83,7 @@ static int rename_sound(struct packs *packs, struct err *e)
 	const char *folder = packs->path.s;
 	bool has_renamed = false;
 
-	for (uint32_t pack = 0; pack < packs->n; pack++)
-		packs_close_file(packs, pack);
+	packs_close_files(packs);
 	for (uint32_t pack = 0; pack < packs->n; pack++) {
 		const char *old = packs->all[pack].name;
 		char name[PACK_NAME_MAX];

@@ -14,9 +14,7 @@
 #include "util/array.h"
 #include "util/container.h"
 
-#define PACKS_FOLDER "packs"
 #define LOCK_FILE "lock"
-#define SNAPSHOT_SUFFIX ".car"
 #define INCOMPLETE_SUFFIX ".incomplete.car"
 #define KEY_HASH_BYTES 16 /* the shortest hash of BLAKE2b */
 #define TIME_LEN (sizeof("2026-12-24T09-30-00Z") - 1)
@@ -42,10 +40,9 @@ static const struct {
 
 /* ---- the names of snapshots ---- */
 
-/* A snapshot that a user has renamed still counts. Hidden files belong to other programs. */
-static bool is_snapshot_name(const char *name)
+bool archive_folder_is_snapshot(const char *name)
 {
-	return name[0] != '.' && archive_io_has_suffix(name, SNAPSHOT_SUFFIX);
+	return name[0] != '.' && archive_io_has_suffix(name, ARCHIVE_SNAPSHOT_SUFFIX);
 }
 
 int64_t archive_folder_time_of(const char *name)
@@ -101,7 +98,7 @@ static int list_snapshots(struct archive_folder *folder, struct err *e)
 	if (r < 0)
 		return r;
 	for (size_t at = 0; at < folder->names.len; at += strlen(names + at) + 1) {
-		if (!is_snapshot_name(names + at))
+		if (!archive_folder_is_snapshot(names + at))
 			continue;
 		if (folder->n_snapshots == ARCHIVE_SNAPSHOTS_MAX)
 			return err_set(e, -EFBIG,
@@ -130,7 +127,7 @@ int archive_folder_add_snapshot(struct archive_folder *folder, int64_t time, boo
 			       "follow it; rename that file",
 			       folder->path.s);
 	snprintf(name, sizeof(name), "%s%s", time_name,
-		 is_complete ? SNAPSHOT_SUFFIX : INCOMPLETE_SUFFIX);
+		 is_complete ? ARCHIVE_SNAPSHOT_SUFFIX : INCOMPLETE_SUFFIX);
 	r = archive_draft_begin(job, folder->path.s, &draft, e);
 	if (r < 0)
 		return r;
@@ -191,7 +188,7 @@ static int check_empty(const struct archive_folder *folder, struct err *e)
 static int find_packs(const struct archive_folder *folder, struct err *e)
 {
 	struct archive_job *job = folder->job;
-	const int r = ON_DISK_RETRYING(job, path_find(folder->path.s, PACKS_FOLDER));
+	const int r = ON_DISK_RETRYING(job, path_find(folder->path.s, ARCHIVE_PACKS_FOLDER));
 
 	if (r != 0)
 		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
@@ -213,7 +210,7 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 	archive_job_step(job, "reading the archive");
 	r = archive_place_find(job, &folder->path, folder->chosen, &folder->selection, e);
 	if (r == -ENOENT && rules[job->command].chooses &&
-	    ON_DISK(job, path_has(folder->path.s, PACKS_FOLDER)))
+	    ON_DISK(job, path_has(folder->path.s, ARCHIVE_PACKS_FOLDER)))
 		return err_set(
 		    e, r,
 		    "the archive %.200s has no snapshot '%.100s'; ls lists its snapshots, and the "
@@ -221,7 +218,8 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 		    folder->path.s, folder->chosen);
 	if (r < 0)
 		return r;
-	if (folder->chosen[0] && !(rules[job->command].chooses && is_snapshot_name(folder->chosen)))
+	if (folder->chosen[0] &&
+	    !(rules[job->command].chooses && archive_folder_is_snapshot(folder->chosen)))
 		return err_set(
 		    e, -EINVAL, "%.250s is a file; give archive/%s the folder of an archive%s",
 		    path_in(folder->path.s, folder->chosen).s, archive_command_name(job->command),
@@ -233,19 +231,20 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 
 bool archive_folder_is_absent(struct archive_job *job)
 {
-	const int r = ON_DISK(job, path_find(job->line.s, PACKS_FOLDER));
+	const int r = ON_DISK(job, path_find(job->line.s, ARCHIVE_PACKS_FOLDER));
 
 	return r <= 0 && r != -EACCES && r != -EPERM;
 }
 
 static int is_file_of_archive(void *arg, int folder, const char *name)
 {
-	return is_snapshot_name(name) || strcmp(name, LOCK_FILE) == 0;
+	return archive_folder_is_snapshot(name) || strcmp(name, LOCK_FILE) == 0;
 }
 
 bool archive_folder_exists(const char *path)
 {
-	return path_has(path, PACKS_FOLDER) && path_list(path, is_file_of_archive, NULL) > 0;
+	return path_has(path, ARCHIVE_PACKS_FOLDER) &&
+	       path_list(path, is_file_of_archive, NULL) > 0;
 }
 
 /* ---- opening it ---- */
@@ -304,7 +303,7 @@ static int prepare_writing(struct archive_folder *folder, const char *packs, str
 
 int archive_folder_load(struct archive_folder *folder, struct err *e)
 {
-	const struct path packs = path_in(folder->path.s, PACKS_FOLDER);
+	const struct path packs = path_in(folder->path.s, ARCHIVE_PACKS_FOLDER);
 	int r;
 
 	archive_job_step(folder->job, "reading the archive");

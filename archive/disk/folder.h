@@ -9,6 +9,9 @@
 
 #include "archive/disk/packs.h"
 
+#define ARCHIVE_PACKS_FOLDER "packs"
+#define ARCHIVE_SNAPSHOT_SUFFIX ".car"
+
 /* The largest number of snapshots in an archive. */
 #define ARCHIVE_SNAPSHOTS_MAX 100000
 
@@ -53,6 +56,10 @@ void archive_folder_close(struct archive_folder *folder);
 
 /* Returns the name of the newest snapshot whose name says that it is complete, or NULL. */
 const char *archive_folder_newest_complete(const struct archive_folder *folder);
+
+/* Returns whether the file @name counts as a snapshot. A snapshot that a user has renamed still
+ * counts. Hidden files belong to other programs. */
+bool archive_folder_is_snapshot(const char *name);
 
 /* Returns whether the name of a snapshot has a time, and says that it is complete. */
 bool archive_folder_is_complete(const char *name);

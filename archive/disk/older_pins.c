@@ -27,12 +27,9 @@ struct search {
 	 * LOOKED_UP. */
 	struct block_table blocks, cids, names;
 
-	/* The snapshot that is being visited, and the way to its next page. */
+	/* The snapshot that is being visited. */
 	const char *snapshot;
 	uint32_t number;
-	unsigned depth;
-	struct packed_block path[ARCHIVE_FILE_DEPTH_MAX + 1];
-	struct dag_links links[ARCHIVE_FILE_DEPTH_MAX];
 	struct pin pin;
 };
 
@@ -149,9 +146,9 @@ static int visit_page(struct search *search, const struct buf *page)
 }
 
 /* Visits a page, or descends into another block, unless a newer dump has that block too. */
-static int visit_block(struct search *search, const struct cid *cid)
+static int visit_block(void *arg, const struct cid *cid, struct packed_block *block, struct err *e)
 {
-	struct packed_block *block = &search->path[search->depth];
+	struct search *search = arg;
 	const bool is_page = cid_codec(cid) == CODEC_RAW;
 	struct block_row *row;
 	int r = archive_job_check(search->folder->job, NULL);
@@ -162,30 +159,19 @@ static int visit_block(struct search *search, const struct cid *cid)
 	if (r <= 0 || (is_page && search->number == RESTORED))
 		return r < 0 ? r : 0;
 	r = cid_block_can_check(cid) ? packs_read(search->folder->packs, cid, block, NULL) : 0;
-	if (r > 0 && is_page)
-		return visit_page(search, &block->data);
-	if (r > 0 && search->depth < ARCHIVE_FILE_DEPTH_MAX &&
-	    packed_block_links(block, cid, &search->links[search->depth]) == 0)
-		search->depth++;
-	else
-		note_unread(search, search->snapshot);
+	if (r > 0)
+		return is_page ? visit_page(search, &block->data) : 1;
+	note_unread(search, search->snapshot);
 	return 0;
 }
 
 static int visit_dump(struct search *search, const struct cid *root)
 {
-	struct dag_link link;
-	struct cid cid;
-	int r = visit_block(search, root);
+	const int r = archive_snapshot_walk_file(root, visit_block, search, NULL);
 
-	while (r == 0 && search->depth > 0) {
-		if (dag_links_next(&search->links[search->depth - 1], &link) == 1 &&
-		    cid_from_bytes(link.cid, link.cid_len, &cid, NULL) == 0)
-			r = visit_block(search, &cid);
-		else
-			search->depth--;
-	}
-	return r;
+	if (r == 0)
+		note_unread(search, search->snapshot);
+	return r < 0 ? r : 0;
 }
 
 /* ---- snapshots ---- */
@@ -266,8 +252,6 @@ int older_pins_find(const struct archive_snapshot *restored,
 	else
 		note_unread(&search, folder->snapshots[0]);
 	pin_deinit(&search.pin);
-	for (unsigned i = 0; i <= ARCHIVE_FILE_DEPTH_MAX; i++)
-		packed_block_deinit(&search.path[i]);
 	block_table_deinit(&search.names);
 	block_table_deinit(&search.cids);
 	block_table_deinit(&search.blocks);

@@ -37,6 +37,12 @@ void packs_close_file(struct packs *packs, uint32_t pack)
 	close_place(packs, &packs->open[pack % PACKS_OPEN_MAX]);
 }
 
+void packs_close_files(struct packs *packs)
+{
+	for (unsigned i = 0; packs && i < PACKS_OPEN_MAX; i++)
+		close_place(packs, &packs->open[i]);
+}
+
 /* Gives the file of a pack, which may be open. keep_file must follow. */
 static struct archive_file take_file(struct packs *packs, uint32_t pack)
 {
@@ -331,8 +337,7 @@ void packs_free(struct packs *packs)
 {
 	if (!packs)
 		return;
-	for (unsigned i = 0; i < PACKS_OPEN_MAX; i++)
-		close_place(packs, &packs->open[i]);
+	packs_close_files(packs);
 	pack_window_deinit(&packs->window);
 	block_table_deinit(&packs->table);
 	free(packs->all);

@@ -75,6 +75,9 @@ void packs_drop_cache(struct packs *packs, uint32_t pack);
 /* Closes a pack. Some file systems cannot rename or delete an open file, or keep its space. */
 void packs_close_file(struct packs *packs, uint32_t pack);
 
+/* Closes all packs. @packs may be NULL. */
+void packs_close_files(struct packs *packs);
+
 /* Adds the file @name to the list of packs, at its end. Returns 0 or -errno. */
 int packs_add_file(struct packs *packs, const char *name, struct err *e);
 

@@ -15,22 +15,47 @@
 
 /* ---- the files within a snapshot ---- */
 
+int archive_snapshot_walk_file(const struct cid *root, archive_part_fn fn, void *arg, struct err *e)
+{
+	/* These are the blocks on the way to the next page, and their remaining links. */
+	struct packed_block blocks[ARCHIVE_FILE_DEPTH_MAX + 1] = { 0 };
+	struct dag_links links[ARCHIVE_FILE_DEPTH_MAX];
+	bool has_followed_all = true;
+	unsigned depth = 0;
+	struct dag_link link;
+	struct cid cid;
+	int r;
+
+	cid_copy(&cid, root);
+	do {
+		r = fn(arg, &cid, &blocks[depth], e);
+		if (r == 1 && depth < ARCHIVE_FILE_DEPTH_MAX &&
+		    packed_block_links(&blocks[depth], &cid, &links[depth]) == 0)
+			depth++;
+		else if (r == 1)
+			has_followed_all = false;
+		/* Climb to the nearest block that has a further link. */
+		while (depth > 0 && (dag_links_next(&links[depth - 1], &link) != 1 ||
+				     cid_from_bytes(link.cid, link.cid_len, &cid, NULL) < 0))
+			depth--;
+	} while (r >= 0 && depth > 0);
+	for (unsigned i = 0; i <= ARCHIVE_FILE_DEPTH_MAX; i++)
+		packed_block_deinit(&blocks[i]);
+	return r < 0 ? r : has_followed_all;
+}
+
 struct file_reader {
 	struct packs *packs;
 	struct spool *out;
 	/* No block occurs twice in a file, so it cannot be larger than the packs. */
 	struct block_table seen;
 	bool has_holes;
-	/* The blocks on the way to the next page, with their remaining links. */
-	unsigned depth;
-	struct packed_block blocks[ARCHIVE_FILE_DEPTH_MAX + 1];
-	struct dag_links links[ARCHIVE_FILE_DEPTH_MAX];
 };
 
 /* Appends a page, or descends into another block. */
-static int read_part(struct file_reader *reader, const struct cid *cid, struct err *e)
+static int read_part(void *arg, const struct cid *cid, struct packed_block *block, struct err *e)
 {
-	struct packed_block *block = &reader->blocks[reader->depth];
+	struct file_reader *reader = arg;
 	struct block_row *row;
 	int r = 0;
 
@@ -43,39 +68,22 @@ static int read_part(struct file_reader *reader, const struct cid *cid, struct e
 	r = block_table_add(&reader->seen, cid, &row);
 	if (r < 0)
 		return archive_job_spool_failure(reader->packs->job, r, e);
-	if (cid_codec(cid) == CODEC_RAW) {
-		r = spool_append(reader->out, block->data.data, block->data.len);
-		return r < 0 ? archive_job_spool_failure(reader->packs->job, r, e) : 0;
-	}
-	if (reader->depth == ARCHIVE_FILE_DEPTH_MAX ||
-	    packed_block_links(block, cid, &reader->links[reader->depth]) < 0)
-		reader->has_holes = true;
-	else
-		reader->depth++;
-	return 0;
+	if (cid_codec(cid) != CODEC_RAW)
+		return 1;
+	r = spool_append(reader->out, block->data.data, block->data.len);
+	return r < 0 ? archive_job_spool_failure(reader->packs->job, r, e) : 0;
 }
 
 /* Appends the readable pages of the file @root. Returns 1 if those are all, 0 if not, or -errno. */
 static int read_file(struct packs *packs, const struct cid *root, struct spool *out, struct err *e)
 {
 	struct file_reader reader = { .packs = packs, .out = out };
-	struct dag_link link;
-	struct cid cid;
 	int r;
 
 	block_table_init(&reader.seen, packs->job->spool_folder.s);
-	r = read_part(&reader, root, e);
-	while (r == 0 && reader.depth > 0) {
-		if (dag_links_next(&reader.links[reader.depth - 1], &link) == 1 &&
-		    cid_from_bytes(link.cid, link.cid_len, &cid, NULL) == 0)
-			r = read_part(&reader, &cid, e);
-		else
-			reader.depth--;
-	}
-	for (unsigned i = 0; i <= ARCHIVE_FILE_DEPTH_MAX; i++)
-		packed_block_deinit(&reader.blocks[i]);
+	r = archive_snapshot_walk_file(root, read_part, &reader, e);
 	block_table_deinit(&reader.seen);
-	return r < 0 ? r : !reader.has_holes;
+	return r <= 0 ? r : !reader.has_holes;
 }
 
 /* ---- the snapshot's own file ---- */

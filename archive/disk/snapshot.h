@@ -63,6 +63,16 @@ int archive_snapshot_report_gaps(struct archive_snapshot *snapshot, struct err *
 typedef int (*archive_missing_fn)(void *arg, const struct cid *cid, const struct pin_text *name,
 				  struct err *e);
 
+/* Receives the block @cid of pins.json or info.json. Returns 1 after reading it into @block if the
+ * walk is to follow its links, otherwise 0, or -errno. */
+typedef int (*archive_part_fn)(void *arg, const struct cid *cid, struct packed_block *block,
+			       struct err *e);
+
+/* Calls @fn for the blocks of the file @root, in the order of its bytes. Returns 1, 0 if the links
+ * of a block were invalid or too deep to be followed, or the error of @fn. */
+int archive_snapshot_walk_file(const struct cid *root, archive_part_fn fn, void *arg,
+			       struct err *e);
+
 /* Works like archive_snapshot_open_chosen for the file @name, but does not read the dump. */
 int archive_snapshot_open(struct archive_snapshot *snapshot, struct archive_folder *folder,
 			  const char *name, struct err *e);

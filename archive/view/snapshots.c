@@ -10,8 +10,7 @@
 #include "util/array.h"
 #include "util/clock.h"
 
-#define SUFFIX ".car"
-#define SUFFIX_LEN (sizeof(SUFFIX) - 1)
+#define SUFFIX_LEN (sizeof(ARCHIVE_SNAPSHOT_SUFFIX) - 1)
 
 /* The file of a snapshot is never changed, but another one can take its name. */
 struct snapshot_file {
@@ -42,16 +41,11 @@ struct view_snapshot *view_snapshots_at(const struct view_snapshots *snapshots, 
 	return snapshots->all[number];
 }
 
-bool view_is_snapshot_file(const char *name)
-{
-	return name[0] != '.' && archive_io_has_suffix(name, SUFFIX);
-}
-
 /* The folder on which a disk was mounted can stay, and must not look like an empty archive. */
 static int check_present(const struct view_source *source, struct err *e)
 {
 	const int r =
-	    ON_DISK(source->folder.job, path_find(source->folder.path.s, VIEW_PACKS_FOLDER));
+	    ON_DISK(source->folder.job, path_find(source->folder.path.s, ARCHIVE_PACKS_FOLDER));
 
 	return r > 0 ? 0 : view_fail(e, r < 0 ? r : -ENOENT);
 }
@@ -162,7 +156,7 @@ static int identify(const struct view_source *source, const char *file, struct f
 	struct stat st;
 	int r;
 
-	if (strlen(file) > NAME_MAX || strchr(file, '/') || !view_is_snapshot_file(file))
+	if (strlen(file) > NAME_MAX || strchr(file, '/') || !archive_folder_is_snapshot(file))
 		return -ENOENT;
 	r = ON_DISK_ERRNO(source->folder.job, stat(path_in(source->folder.path.s, file).s, &st));
 	if (r < 0)
@@ -176,14 +170,14 @@ static int identify(const struct view_source *source, const char *file, struct f
 int view_snapshots_find(struct view_snapshots *snapshots, const char *name,
 			const struct view_snapshot **ret, struct err *e)
 {
-	char with_suffix[NAME_MAX + sizeof(SUFFIX)];
+	char with_suffix[NAME_MAX + sizeof(ARCHIVE_SNAPSHOT_SUFFIX)];
 	const struct snapshot_file *known;
 	struct file_identity identity;
 	const char *file = with_suffix;
 	uint32_t number = 0;
 	int r;
 
-	snprintf(with_suffix, sizeof(with_suffix), "%s" SUFFIX, name);
+	snprintf(with_suffix, sizeof(with_suffix), "%s" ARCHIVE_SNAPSHOT_SUFFIX, name);
 	r = identify(snapshots->source, file, &identity);
 	if (r == -ENOENT) {
 		file = name;
@@ -230,7 +224,7 @@ static int add_name(struct view_listing *listing, const char *file, struct err *
 	char name[NAME_MAX + 1];
 
 	snprintf(name, sizeof(name), "%s", file);
-	if (strcmp(file + n, SUFFIX) == 0)
+	if (strcmp(file + n, ARCHIVE_SNAPSHOT_SUFFIX) == 0)
 		name[n] = '\0';
 	return view_listing_add(listing, &(struct view_entry){ name, S_IFDIR }, e);
 }
@@ -245,7 +239,7 @@ int view_snapshots_list(struct view_snapshots *snapshots, struct view_listing *l
 	int r = archive_io_list(folder->job, folder->path.s, &files, NULL);
 
 	buf_each_text (file, &files) {
-		if (r < 0 || strlen(file) > NAME_MAX || !view_is_snapshot_file(file))
+		if (r < 0 || strlen(file) > NAME_MAX || !archive_folder_is_snapshot(file))
 			continue;
 		r = array_room(all, n);
 		if (r == 0)

@@ -39,6 +39,3 @@ struct view_snapshot *view_snapshots_at(const struct view_snapshots *snapshots, 
 /* Adds the entries of the root to the empty @listing. Returns 0 or -errno. */
 int view_snapshots_list(struct view_snapshots *snapshots, struct view_listing *listing,
 			struct err *e);
-
-/* Returns whether a file with this @name in the folder of an archive is a snapshot. */
-bool view_is_snapshot_file(const char *name);

@@ -49,15 +49,9 @@ void view_source_deinit(struct view_source *source)
 	packed_block_deinit(&source->block);
 }
 
-static void close_files(struct packs *packs)
-{
-	for (uint32_t pack = 0; packs && pack < PACKS_OPEN_MAX; pack++)
-		packs_close_file(packs, pack);
-}
-
 void view_source_rest(struct view_source *source)
 {
-	close_files(source->folder.packs);
+	packs_close_files(source->folder.packs);
 	source->n_failures = 0;
 }
 
@@ -72,7 +66,7 @@ static int hash_name(void *sum, int folder, const char *name)
 /* Returns 1 if it has loaded the packs anew, 0 if packs/ is unchanged, or -errno. */
 static int load_if_changed(struct view_source *source)
 {
-	const struct path path = path_in(source->folder.path.s, VIEW_PACKS_FOLDER);
+	const struct path path = path_in(source->folder.path.s, ARCHIVE_PACKS_FOLDER);
 	struct archive_job *job = source->folder.job;
 	uint64_t names_hash = 0;
 	struct packs *packs;
@@ -127,7 +121,7 @@ int view_source_recover(struct view_source *source, struct err *e)
 {
 	int r = -ENOENT;
 
-	close_files(source->folder.packs);
+	packs_close_files(source->folder.packs);
 	for (unsigned i = 0; r == -ENOENT && i < LOADS_MAX; i++)
 		r = load_if_changed(source);
 	/* Lasting damage can fail thousands of reads, so only the 1st, 2nd, 4th, and so on, pay

@@ -8,8 +8,6 @@
 
 #include "archive/disk/folder.h"
 
-#define VIEW_PACKS_FOLDER "packs"
-
 /* To create a source, zero the struct and set @folder.job and @folder.path. */
 struct view_source {
 	struct archive_folder folder; /* Its packs are NULL until they are needed. */

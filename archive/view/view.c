@@ -84,7 +84,7 @@ static int find_archive(struct archive_folder *folder, struct err *e)
 
 	if (r < 0)
 		return r;
-	r = ON_DISK(job, path_find(path, VIEW_PACKS_FOLDER));
+	r = ON_DISK(job, path_find(path, ARCHIVE_PACKS_FOLDER));
 	if (r < 0)
 		return archive_io_fail(e, r, "read", path);
 	if (file[0] && r > 0)
@@ -103,8 +103,8 @@ static int find_archive(struct archive_folder *folder, struct err *e)
 		    "%.250s is no archive, since it lacks packs/; check the path, and that "
 		    "its disk is mounted",
 		    path);
-	r = ON_DISK_ERRNO(job, access(path_in(path, VIEW_PACKS_FOLDER "/.").s, R_OK));
-	return r < 0 ? archive_io_fail(e, r, "read", path_in(path, VIEW_PACKS_FOLDER).s) : 0;
+	r = ON_DISK_ERRNO(job, access(path_in(path, ARCHIVE_PACKS_FOLDER "/.").s, R_OK));
+	return r < 0 ? archive_io_fail(e, r, "read", path_in(path, ARCHIVE_PACKS_FOLDER).s) : 0;
 }
 
 int archive_view_open(struct archive_view *view, struct err *e)
