@@ -34,7 +34,7 @@ struct archive {
 	struct runner *runner;
 
 	/* Only the loop uses these. */
-	struct archive_request step; /* of the daily run */
+	struct archive_request step; /* the current step of the daily run */
 	bool has_step;               /* The runner has not answered it yet. */
 	char tickets[sizeof(ARCHIVE_TICKETS_PREFIX) + PEERID_TEXT_MAX];
 

@@ -70,7 +70,7 @@ struct daily_disk {
 	int64_t loss_time;                        /* likewise */
 
 	/* A restart forgets these. */
-	enum daily_outcome outcome; /* of the last step */
+	enum daily_outcome outcome; /* the outcome of the last step */
 	struct daily_rest rest;
 	struct err
 	    failure; /* Its code is 0 unless @failed_step has failed, and not passed since. */
@@ -120,7 +120,7 @@ int daily_plan_add(struct daily_plan *plan, const char *path, int64_t now_ms, st
 /* Forgets all paths, and what @record reports about them. It ends the run. */
 void daily_plan_turn_off(struct daily_plan *plan, struct last_save *record);
 
-/* Returns the path @index of those that are on, or NULL beyond the last one. */
+/* Returns the path with this @index among the enabled paths, or NULL beyond the last one. */
 const char *daily_plan_path(const struct daily_plan *plan, size_t index);
 
 /* ---- runs ---- */

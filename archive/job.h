@@ -77,7 +77,8 @@ struct archive_findings {
 	bool is_check_due;
 	bool has_counted;             /* The following numbers are valid. */
 	uint64_t n_snapshots, n_kept; /* all snapshots, and those without a ticket */
-	int64_t loss_time; /* of the last snapshot that was kept before a mass loss, or 0 */
+	/* The Unix time of the last snapshot that was kept before a mass loss, or 0. */
+	int64_t loss_time;
 };
 
 struct archive_job_options {

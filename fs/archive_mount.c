@@ -175,7 +175,7 @@ static void on_read(fuse_req_t rq, fuse_ino_t id, size_t n, off_t offset,
 struct page {
 	fuse_req_t rq;
 	fuse_ino_t folder;
-	off_t offset; /* of the next entry */
+	off_t offset; /* the offset of the next entry */
 	char *bytes;
 	size_t len, size;
 };
@@ -311,7 +311,7 @@ int archive_mount_serve(struct archive_mount *mount, struct err *e)
 	bool rests = false;
 	int r = 0;
 
-	/* A request that its program has given up can vanish between the poll and the read. */
+	/* The kernel can withdraw an interrupted request between the poll and the read. */
 	if (fcntl(kernel.fd, F_SETFL, O_NONBLOCK) < 0)
 		r = -errno;
 	while (r >= 0 && !fuse_session_exited(mount->session)) {

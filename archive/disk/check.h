@@ -3,7 +3,7 @@
 
 #include "archive/job.h"
 
-/* For a folder, hashes all packs, proves all snapshots, and if it can, renames the damaged
- * packs and those that only have the name of one. For one snapshot or a selection, hashes the
+/* For a folder, hashes all packs, proves all snapshots, and if it can, gives the damaged
+ * packs their suffix, and removes it from intact packs. For one snapshot or a selection, hashes the
  * blocks of those pins. Returns 0 or -errno. */
 int archive_check_run(struct archive_job *job, struct err *e);

@@ -9,8 +9,8 @@
  * A missing ticket or check only makes the peer keep or check more. So a save or a check does not
  * fail if it cannot leave its mark.
  *
- * Only the worker of the job calls these functions. Those that leave marks do nothing unless the
- * job is a step of a daily run.
+ * Only the worker of the job calls these functions. A job creates marks only if it is a step of a
+ * daily run.
  */
 #pragma once
 

@@ -13,7 +13,8 @@
 #include "util/program.h"
 #include "util/quote.h"
 
-#define LONGEST_PATH (PATH_MAX + 3 * NAME_MAX) /* of a folder, a snapshot and a selection */
+/* The longest path consists of a folder, a snapshot and a selection. */
+#define LONGEST_PATH (PATH_MAX + 3 * NAME_MAX)
 /* Quoting makes a text at most four times as long. */
 #define WORD_MAX (4 * LONGEST_PATH)
 

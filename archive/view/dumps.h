@@ -13,7 +13,7 @@
 
 /* What the view needs of a pin. */
 struct view_record {
-	int64_t timestamp; /* of the pin, in Unix seconds */
+	int64_t timestamp; /* the timestamp of the pin, in Unix seconds */
 	int64_t time;      /* the Unix time that content without a time of its own shows */
 	uint32_t part;     /* the number of the part that has the line */
 	uint32_t line;     /* the offset of the line in that part */

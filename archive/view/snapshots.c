@@ -47,7 +47,9 @@ static int check_present(const struct view_source *source, struct err *e)
 	const int r =
 	    ON_DISK(source->folder.job, path_find(source->folder.path.s, ARCHIVE_PACKS_FOLDER));
 
-	return r > 0 ? 0 : view_fail(e, r < 0 ? r : -ENOENT);
+	if (r > 0)
+		return 0;
+	return view_fail(e, r < 0 ? r : -ENOENT);
 }
 
 /* ---- reading a snapshot's file ---- */

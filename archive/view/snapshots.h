@@ -10,7 +10,7 @@
 
 struct view_snapshot {
 	uint32_t number;
-	int64_t time; /* of the dump, in Unix seconds */
+	int64_t time; /* the time of the dump, in Unix seconds */
 	struct cid info_file;
 	struct view_dump dump;
 };

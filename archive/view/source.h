@@ -15,7 +15,7 @@ struct view_source {
 	bool is_unreadable;
 
 	/* private */
-	uint64_t names_hash; /* of the names in packs/ from which the packs were loaded */
+	uint64_t names_hash; /* a hash of the names that packs/ had when the packs were loaded */
 	uint64_t n_failures; /* the reads that have failed since the last rest */
 	struct packed_block block;
 };

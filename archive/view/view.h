@@ -60,7 +60,7 @@ struct archive_view_node {
 
 struct archive_view_stat {
 	mode_t mode;      /* S_IFDIR, S_IFREG or S_IFLNK, and the permissions */
-	uint64_t size;    /* of a file, or of the target of a link */
+	uint64_t size;    /* the size of a file, or of the target of a link */
 	int64_t mtime_ns; /* For a snapshot, it is the time of its dump. */
 };
 

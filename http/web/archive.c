@@ -372,8 +372,9 @@ static int reply_archive(struct job *job)
 	return explain(job, r);
 }
 
-/* An archive has all files regardless of their modes, also those that were deleted long ago. So no
- * right of the mount suffices. If passwords are set, the server has admitted no client without one.
+/* An archive has all files regardless of their modes, including files that were deleted long ago.
+ * So no right of the mount suffices. If passwords are set, the server has admitted no client
+ * without one.
  */
 void web_get_archive(struct http_request *rq)
 {

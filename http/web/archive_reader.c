@@ -14,7 +14,7 @@
 #include "util/timer.h"
 
 #define READERS_MAX 16 /* as many as there can be daily archives */
-#define USERS_MAX 12   /* of one reader */
+#define USERS_MAX 12   /* the most requests that use one reader */
 static_assert(READERS_MAX * USERS_MAX < JOBS_MAX, "disks that hang must not occupy all jobs");
 
 /* A disk that is busy with one call for this long counts as hanging. */

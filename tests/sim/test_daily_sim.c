@@ -30,7 +30,7 @@ static const int64_t wrong_dates[WRONG_DATES] = { 12 * 3600, FIXTURE_START + 365
 /* What the judge knows about a snapshot. */
 struct snapshot {
 	struct path *path; /* NULL once it is removed */
-	int64_t time;      /* of the clock */
+	int64_t time;      /* the time that the clock showed */
 	const struct model_block *photos;
 	bool is_own, is_complete;
 	bool is_promised; /* It must stay for good. */

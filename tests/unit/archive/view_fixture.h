@@ -13,7 +13,8 @@
 #define SECOND "2027-01-03T02-01-00Z"
 
 extern struct archive_view *view;
-extern struct err view_error; /* of the last function below that has used the view */
+/* The error of the last function below that has used the view. */
+extern struct err view_error;
 
 /* Frees the view and the fixture. Returns 0. */
 int view_teardown(void **state);
