@@ -38,6 +38,15 @@ run_inside() {
 	exec unshare "${namespaces[@]}" "$1" --inside "${@:2}"
 }
 
+# scale_check, rounds_check: check $scale and $rounds. The benchmark defines usage_error.
+scale_check() {
+	[[ $scale =~ ^[0-9]*\.?[0-9]+$ && $scale =~ [1-9] ]] || usage_error "the scale $scale is not a positive number"
+}
+
+rounds_check() {
+	[[ $rounds =~ ^(0|[1-9][0-9]*)$ ]] || usage_error "the rounds $rounds are not a whole number"
+}
+
 # rows_check SCRIPT: checks that each of $rows is one of $all_rows.
 rows_check() {
 	local row

@@ -16,6 +16,11 @@ scaled() {
 	awk "BEGIN { number = $1 * ${2:-$size}; printf \"%.0f\", number < 1 ? 1 : number }"
 }
 
+# size_times SIZE FACTOR: prints the product in one form, by which results and data are found.
+size_times() {
+	awk "BEGIN { printf \"%g\", $1 * $2 }"
+}
+
 # data_need NAME...: makes these sets in $data, unless they exist.
 data_need() {
 	local name

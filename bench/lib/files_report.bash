@@ -65,6 +65,16 @@ print_head() {
 	echo '|'
 }
 
+# print_systems_head: begins a table that has a column for each system.
+print_systems_head() {
+	local label
+	local -a titles=()
+	for label in "${systems[@]}"; do
+		titles+=("${system_title[$label]}")
+	done
+	print_head work "${titles[@]}"
+}
+
 # ---- times ----
 
 # has_share TASK LABEL: whether the system does the task at a smaller size than the others.
@@ -85,12 +95,9 @@ fastest_of() {
 
 report_times() {
 	local task label fastest cell any_share=
-	local -a cells=()
-	for label in "${systems[@]}"; do
-		cells+=("${system_title[$label]}")
-	done
+	local -a cells
 	printf '\n%s\n\n' "Seconds. Apart from the local disk, the fastest system is bold:"
-	print_head work "${cells[@]}"
+	print_systems_head
 	for task in "${chosen_tasks[@]}"; do
 		cells=()
 		fastest=$(fastest_of "$task")

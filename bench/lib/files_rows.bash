@@ -60,11 +60,6 @@ task_size() {
 	fi
 }
 
-# size_times SIZE FACTOR: prints the product in one form, by which results and data are found.
-size_times() {
-	awk "BEGIN { printf \"%g\", $1 * $2 }"
-}
-
 # ---- checks ----
 
 # check_copy NAME: fails unless $copy has the bytes of NAME.

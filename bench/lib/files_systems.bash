@@ -33,9 +33,14 @@ systems_choose() {
 		elif [[ -z $entry || ,$other_systems, != *,"$entry",* ]]; then
 			usage_error "no system '$entry'; there are $other_systems, pinfs, and LABEL=PROGRAM with a label of its own"
 		fi
-		[[ " ${systems[*]} " != *" $label "* ]] || usage_error "the system $label is chosen twice"
+		! system_is_chosen "$label" || usage_error "the system $label is chosen twice"
 		systems+=("$label")
 	done
+}
+
+# system_is_chosen LABEL
+system_is_chosen() {
+	[[ " ${systems[*]} " == *" $1 "* ]]
 }
 
 # systems_find: notes which programs are not installed, and puts Kubo and a build of pinfs where pinfs-kubo finds them.

@@ -110,9 +110,22 @@ turn_run() {
 	tail -n 12 "$work/daemons.log" "$work/log" >&2
 }
 
+# turn_record SIZE SIZE-IN-WORDS TASK...: adds the measurements of the turn to $results, or the failure of these tasks.
+turn_record() {
+	local task seconds cpu
+	if [ -n "$turn_failed" ]; then
+		printf "%s\t$label\t$1\tfailed\n" "${@:3}" >>"$results"
+		return
+	fi
+	cat "$work/turn" >>"$results"
+	while read -r task _ _ seconds cpu _; do
+		say "$task, $label, $2: $(short "$seconds") s; CPU $(short "$cpu") s"
+	done <"$work/turn"
+}
+
 # part_run PART LABEL SIZE: gives the system a turn, if it has a chosen task in the part.
 part_run() {
-	local label=$2 kind size task seconds cpu host_count=1
+	local label=$2 kind size task host_count=1
 	local -a chosen=()
 	kind=$(kind_of "$label")
 	for task in "${tasks[@]}"; do
@@ -124,14 +137,7 @@ part_run() {
 	size=$(task_size "${chosen[0]}" "$kind" "$3")
 	[ "$1" != second ] || host_count=2
 	turn_run $((300 + $(scaled 600))) "$host_count" "part_$1"
-	if [ -n "$turn_failed" ]; then
-		printf "%s\t$label\t$size\tfailed\n" "${chosen[@]}" >>"$results"
-		return
-	fi
-	cat "$work/turn" >>"$results"
-	while read -r task _ _ seconds cpu _; do
-		say "$task, $label, scale $size: $(short "$seconds") s; CPU $(short "$cpu") s"
-	done <"$work/turn"
+	turn_record "$size" "scale $size" "${chosen[@]}"
 }
 
 # own_row ROW: runs a row that has its own rounds, and its own lines in the table.
