@@ -7,8 +7,8 @@
 #pragma once
 
 #include "cluster/members/members.h"
-#include "cluster/tracker/tracker.h"
 #include "consensus/consensus.h"
+#include "tracker/tracker.h"
 
 struct cluster;
 

@@ -13,10 +13,10 @@
 #include "cluster/replicas/replicas.h"
 #include "cluster/rpc/spot_check.h"
 #include "cluster/shown.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo.h"
 #include "ipfs/kubo_damage.h"
 #include "store/checks.h"
+#include "tracker/tracker.h"
 #include "types/problem_kinds.h"
 #include "util/clock.h"
 

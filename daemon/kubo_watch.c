@@ -13,10 +13,10 @@
 
 #include "cluster/context/options.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/tracker.h"
 #include "daemon/kubo_guard.h"
 #include "daemon/kubo_rules.h"
 #include "ipfs/kubo_disk.h"
+#include "tracker/tracker.h"
 #include "types/status_fault.h"
 #include "util/clock.h"
 #include "util/disk_space.h"

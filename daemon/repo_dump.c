@@ -8,13 +8,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "cluster/tracker/room.h"
 #include "daemon/wear.h"
 #include "ipfs/kubo_disk.h"
 #include "store/bulk.h"
 #include "store/copy.h"
 #include "store/export.h"
 #include "store/pinset_check.h"
+#include "tracker/space/room.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/disk_space.h"

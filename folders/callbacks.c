@@ -13,7 +13,6 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
 #include "folders/copies/holder_space.h"
 #include "folders/internal.h"
@@ -25,6 +24,7 @@
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
 #include "store/records.h"
+#include "tracker/tracker.h"
 #include "util/container.h"
 #include "util/mbox.h"
 

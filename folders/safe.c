@@ -11,12 +11,12 @@
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/shown.h"
-#include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
 #include "folders/waits.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/list.h"
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "cluster/pins/pin_status.h"
-#include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
+#include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 #include "util/duration.h"

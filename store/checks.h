@@ -85,7 +85,7 @@ struct scrub_record {
 	uint64_t n_damaged;      /* the pins in which it has found damage that remained */
 	uint64_t n_unhashed;     /* the blocks whose hash function is unknown */
 	uint64_t after;          /* The present stage has passed the pins up to this serial. */
-	uint32_t stage, is_fast; /* cluster/tracker/scrub.h explains these. */
+	uint32_t stage, is_fast; /* tracker/scrub/scrub.h explains these. */
 	/* The place in the pin that was being checked: a hash of its CID, the start of its check,
 	 * and the index of a link on each level. */
 	uint8_t cid_hash[16];

@@ -4,9 +4,9 @@
 
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_disk.h"
 #include "ipfs/kubo_walk.h"
+#include "tracker/tracker.h"
 #include "types/cid_set.h"
 #include "util/clock.h"
 #include "util/container.h"

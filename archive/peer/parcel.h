@@ -12,8 +12,8 @@
 #pragma once
 
 #include "archive/peer/commands.h"
-#include "cluster/tracker/room.h"
 #include "content/upload.h"
+#include "tracker/space/room.h"
 
 /* The result of parcel_put for a block that does not fit on Kubo's disk. */
 #define PARCEL_NO_ROOM 1

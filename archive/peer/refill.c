@@ -4,7 +4,7 @@
 
 #include "archive/peer/holders.h"
 #include "cluster/context/options.h"
-#include "cluster/tracker/keep.h"
+#include "tracker/core/keep.h"
 #include "types/cid_set.h"
 #include "types/rpc_holes.h"
 #include "util/clock.h"

@@ -6,11 +6,11 @@
 #include "archive/peer/fetch.h"
 #include "cluster/context/options.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/room.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_disk.h"
 #include "store/export.h"
 #include "store/pinset.h"
+#include "tracker/space/room.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 
 #define DUMP_PART_BYTES ((size_t)64 << 10)

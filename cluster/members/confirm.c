@@ -12,7 +12,7 @@
 #include "cluster/members/own_check.h"
 #include "cluster/members/seen.h"
 #include "cluster/members/survey.h"
-#include "cluster/tracker/kubo_self.h"
+#include "tracker/core/kubo_self.h"
 #include "types/hash.h"
 #include "types/pin.h"
 #include "types/rpc_types.h"

@@ -8,10 +8,10 @@
 #include "cluster/members/own_supply.h"
 #include "cluster/members/supply.h"
 #include "cluster/members/survey.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/walk.h"
 #include "store/holes.h"
 #include "store/status.h"
+#include "tracker/tracker.h"
 #include "types/cid_set.h"
 #include "types/hash.h"
 

@@ -1,8 +1,8 @@
 #include "cluster/members/links_stall.h"
 
 #include "cluster/members/links_internal.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 
 #define LOG_AREA "cluster"

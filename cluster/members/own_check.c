@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "cluster/context/context.h"
-#include "cluster/tracker/tracker.h"
+#include "tracker/tracker.h"
 #include "util/container.h"
 
 struct own_check {

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
-#include "cluster/tracker/tracker.h"
 #include "store/holes.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/container.h"
 

@@ -8,9 +8,9 @@
 #include "cluster/context/context.h"
 #include "cluster/context/state_file.h"
 #include "cluster/members/choices.h"
-#include "cluster/tracker/tracker.h"
 #include "store/history.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 #include "types/hash.h"
 
 #define LOG_AREA "cluster"

@@ -11,8 +11,8 @@
 #include "cluster/members/own_supply.h"
 #include "cluster/members/seen.h"
 #include "cluster/members/survey.h"
-#include "cluster/tracker/tracker.h"
 #include "store/holes.h"
+#include "tracker/tracker.h"
 
 static_assert(TRACKER_QUESTION_MAX <= RPC_HOLES_BLOCKS_MAX, "a question must fit into one call");
 static_assert(OWN_SUPPLY_MS < SUPPLY_ANSWER_MS, "a busy member must not seem unreachable");

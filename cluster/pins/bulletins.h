@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "cluster/tracker/tracker.h"
+#include "tracker/tracker.h"
 #include "types/rpc_holes.h"
 
 struct cluster;

@@ -7,8 +7,8 @@
 #include "cluster/members/survey.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/go_peers.h"
-#include "cluster/tracker/bloom.h"
-#include "cluster/tracker/tracker.h"
+#include "tracker/tracker.h"
+#include "types/bloom.h"
 #include "types/rpc_types.h"
 
 #define ANSWER_MS 10000

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cluster/pins/damaged.h"
-#include "cluster/tracker/repo_space.h"
 #include "store/status.h"
+#include "tracker/space/repo_space.h"
 
 #define ERRORS_SEARCHED 5000 /* the number of failed pins whose error is read */
 

@@ -4,8 +4,8 @@
  */
 #pragma once
 
-#include "cluster/tracker/tracker.h"
 #include "store/store.h"
+#include "tracker/tracker.h"
 #include "types/problem.h"
 
 /* Adds these problems. Call it after tracker_problems: it leaves out the damaged copies if

@@ -6,8 +6,8 @@
 #include "cluster/context/context.h"
 #include "cluster/context/log_events.h"
 #include "cluster/context/request.h"
-#include "cluster/tracker/tracker.h"
 #include "store/records.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/container.h"
 

@@ -5,12 +5,12 @@
 #include "cluster/context/context.h"
 #include "cluster/members/hole_match.h"
 #include "cluster/pins/pin_status.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/sync_failure.h"
 #include "store/checks.h"
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "store/status.h"
+#include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 

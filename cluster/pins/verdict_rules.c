@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cluster/tracker/keep.h"
 #include "store/holes.h"
 #include "store/pinset.h"
+#include "tracker/core/keep.h"
 #include "types/hash.h"
 #include "types/rpc_holes.h"
 #include "types/version_info.h"

@@ -28,9 +28,9 @@
 #include "cluster/pins/pinning.h"
 #include "cluster/replicas/repin_peers.h"
 #include "cluster/replicas/requests.h"
-#include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_add.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 
 #define LOG_AREA "cluster"

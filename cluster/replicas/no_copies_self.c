@@ -9,8 +9,8 @@
 #include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/uploads.h"
-#include "cluster/tracker/tracker.h"
 #include "store/holes.h"
+#include "tracker/tracker.h"
 #include "types/pin.h"
 
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,

@@ -7,8 +7,8 @@
 
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/rpc_internal.h"
-#include "cluster/tracker/kubo_self.h"
 #include "store/status.h"
+#include "tracker/core/kubo_self.h"
 #include "util/clock.h"
 
 int rpc_status_init(struct rpc_status *lookup, struct cluster *cluster)

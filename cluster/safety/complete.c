@@ -11,7 +11,7 @@
 #include "cluster/members/others.h"
 #include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete_ask.h"
-#include "cluster/tracker/tracker.h"
+#include "tracker/tracker.h"
 #include "types/problem_text.h"
 #include "util/clock.h"
 #include "util/path.h"

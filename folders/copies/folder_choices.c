@@ -8,13 +8,13 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/members/seen.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "folders/copies/copies_line.h"
 #include "folders/internal.h"
 #include "folders/listed.h"
 #include "store/history.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 
 #define REPORTED_MAX 20 /* Further folders are reported when these have a holder. */
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster/pins/candidates.h"
-#include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "content/merger.h"
 #include "content/overlay/stamping.h"
@@ -17,6 +16,7 @@
 #include "store/history.h"
 #include "store/holes.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 #include "types/name.h"
 #include "util/clock.h"
 

@@ -11,12 +11,12 @@
 
 #include "cluster/pins/candidates.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
 #include "folders/merging/census.h"
 #include "folders/merging/census_text.h"
 #include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
+#include "tracker/tracker.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -1,9 +1,9 @@
 #include "folders/versions/eviction.h"
 
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/room.h"
-#include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
+#include "tracker/space/room.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 
 /* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are

@@ -9,12 +9,12 @@
 #include "cluster/members/space.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/shown.h"
-#include "cluster/tracker/tracker.h"
 #include "folders/copies/folder_copies.h"
 #include "fs/internal.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"
 #include "store/records.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 

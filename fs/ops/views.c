@@ -6,8 +6,8 @@
 #include "cluster/context/options.h"
 #include "cluster/members/others.h"
 #include "cluster/pins/pin_status.h"
-#include "cluster/tracker/tracker.h"
 #include "fs/ops/pins.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 

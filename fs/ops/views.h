@@ -8,9 +8,9 @@
  */
 #pragma once
 
-#include "cluster/tracker/tracker.h"
 #include "fs/text.h"
 #include "store/status.h"
+#include "tracker/tracker.h"
 
 /* A pin, or a CID that is being unpinned, as status/ shows it. */
 struct view_row {

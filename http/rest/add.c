@@ -16,8 +16,8 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
-#include "cluster/tracker/tracker.h"
 #include "http/rest/rest.h"
+#include "tracker/tracker.h"
 
 #include <errno.h>
 #include <stdlib.h>

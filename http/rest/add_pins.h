@@ -7,7 +7,7 @@
  *     incomplete can stay as a part (store/parts.h) instead.
  *
  * Temporary pins are reference-counted. When the last reference is dropped, the tracker removes the
- * pin from Kubo, unless the cluster needs the content there. The tracker (cluster/tracker/) is the
+ * pin from Kubo, unless the cluster needs the content there. The tracker (tracker/) is the
  * module that keeps Kubo's pins in line with the pinset.
  *
  * If a root was already pinned in Kubo before this upload, there are two cases:

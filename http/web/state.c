@@ -10,12 +10,12 @@
 #include "cluster/members/members_json.h"
 #include "cluster/safety/rights.h"
 #include "cluster/shown.h"
-#include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "folders/folders.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
+#include "tracker/tracker.h"
 #include "types/problem_text.h"
 
 #define EVENTS_BYTES (16u << 10) /* bytes per reply; the first reply has the latest events */

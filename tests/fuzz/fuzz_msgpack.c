@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/tracker/bloom.h"
-#include "cluster/tracker/tracker.h"
 #include "tests/lib/pieces.h"
 #include "tests/lib/rpc_caller.h"
+#include "tracker/tracker.h"
+#include "types/bloom.h"
 #include "types/rpc_holes.h"
 #include "types/rpc_types.h"
 

@@ -14,13 +14,14 @@ store: types util
 net: types util
 ipfs: types util
 consensus: store net types util
-cluster: consensus ipfs net store types util
+tracker: ipfs store types util
+cluster: consensus tracker ipfs net store types util
 content: ipfs store types util
-folders: cluster content ipfs store types util
-archive: cluster content ipfs store types util
-fs: archive folders cluster content store types util
-http: archive folders cluster content ipfs store types util
-daemon: util types gostore store net ipfs consensus cluster content folders archive fs http
+folders: cluster tracker content ipfs store types util
+archive: cluster tracker content ipfs store types util
+fs: archive folders cluster tracker content store types util
+http: archive folders cluster tracker content ipfs store types util
+daemon: util types gostore store net ipfs consensus tracker cluster content folders archive fs http
 '
 
 # The same for subfolders.
@@ -32,16 +33,20 @@ net/bitswap: net/connection net/host
 net/rpc: net/connection net/host
 net/relay: net/connection net/host
 net/discovery: net/host
+tracker/core:
+tracker/reconcile: tracker/core
+tracker/space: tracker/core tracker/reconcile
+tracker/scrub: tracker/core tracker/reconcile tracker/space
+tracker/queue: tracker/core tracker/reconcile tracker/scrub tracker/space
 cluster/journal:
 cluster/context: cluster/journal
-cluster/tracker: cluster/context
-cluster/members: cluster/context cluster/tracker
-cluster/safety: cluster/context cluster/journal cluster/members cluster/tracker
-cluster/pins: cluster/context cluster/members cluster/safety cluster/tracker
+cluster/members: cluster/context
+cluster/safety: cluster/context cluster/journal cluster/members
+cluster/pins: cluster/context cluster/members cluster/safety
 cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety
-cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
-cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/safety cluster/tracker
-cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker
+cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety
+cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/safety
+cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety
 consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:
@@ -103,7 +108,7 @@ cluster/safety/dismissals.h
 cluster/safety/dumps.h
 cluster/safety/rights.h
 cluster/shown.h
-cluster/tracker/tracker.h
+tracker/tracker.h
 folders/copies/copies_line.h
 folders/copies/folder_choices.h
 folders/copies/folder_copies.h
@@ -126,7 +131,7 @@ microhttpd\.h: http
 gnutls/.*: types http
 '
 
-project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'folders/*' 'archive/*' 'fs/*' 'http/*' 'daemon/*' |
+project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'tracker/*' 'cluster/*' 'content/*' 'folders/*' 'archive/*' 'fs/*' 'http/*' 'daemon/*' |
 	grep '\.[ch]$' | xargs -r -d '\n' awk -v may="$may_include$may_include_inside" -v homes="$homes" \
 	-v public="$public_headers" '
 	BEGIN {

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster/context/options.h"
-#include "cluster/tracker/pin_state.h"
 #include "daemon/daemon_internal.h"
 #include "ipfs/kubo_walk_internal.h"
 #include "store/checks.h"
@@ -23,6 +22,7 @@
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/tally.h"
+#include "tracker/core/pin_state.h"
 
 #define CID_END_LENGTH 8 /* as in the suffix of a name */
 

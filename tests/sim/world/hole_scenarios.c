@@ -4,7 +4,6 @@
 #include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/verdicts.h"
-#include "cluster/tracker/tracker.h"
 #include "daemon/daemon_internal.h"
 #include "store/holes.h"
 #include "tests/sim/world/peer.h"
@@ -13,6 +12,7 @@
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/network.h"
 #include "tests/sim/world/system/replace.h"
+#include "tracker/tracker.h"
 #include "util/container.h"
 
 static void files_are_still_copied_after_a_machine_has_died_during_a_transfer(void)

@@ -8,7 +8,6 @@
 #include "cluster/members/others.h"
 #include "cluster/rpc/query.h"
 #include "cluster/shown.h"
-#include "cluster/tracker/tracker.h"
 #include "daemon/daemon_internal.h"
 #include "store/pinset.h"
 #include "store/status.h"
@@ -18,6 +17,7 @@
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/tally.h"
+#include "tracker/tracker.h"
 #include "util/clock.h"
 
 /* A pin of the reader. The masks have a bit for each machine. */

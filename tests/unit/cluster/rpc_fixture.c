@@ -10,9 +10,9 @@
 #include "cluster/cluster.h"
 #include "cluster/context/cluster_config.h"
 #include "cluster/context/options.h"
-#include "cluster/tracker/tracker.h"
 #include "consensus/crdt/crdt.h"
 #include "tests/unit/cluster/rpc_fixture.h"
+#include "tracker/tracker.h"
 
 #define GUARD_MS 60000
 

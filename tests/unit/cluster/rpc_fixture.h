@@ -5,11 +5,11 @@
 #pragma once
 
 #include "cluster/rpc/rpc_internal.h"
-#include "cluster/tracker/tracker_internal.h"
 #include "net/gossip/pubsub.h"
 #include "tests/fakes/gorpc_fake.h"
 #include "tests/fakes/kubo_fake.h"
 #include "tests/lib/store_fixture.h"
+#include "tracker/tracker_internal.h"
 #include "types/identity.h"
 #include "util/clock.h"
 

@@ -2,7 +2,7 @@
 #include "tests/lib/unit.h"
 
 #include "cluster/pins/damaged.h"
-#include "cluster/tracker/partial.h"
+#include "tracker/core/partial.h"
 #include "types/bulletin.h"
 
 #define PIN "bafkqaaa"

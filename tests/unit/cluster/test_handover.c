@@ -15,8 +15,8 @@
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/rpc_server.h"
 #include "cluster/safety/complete.h"
-#include "cluster/tracker/tracker.h"
-#include "tests/unit/cluster/tracker_fixture.h"
+#include "tests/unit/tracker/tracker_fixture.h"
+#include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "types/version_info.h"
 

@@ -22,8 +22,8 @@
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/rpc/spot_check.h"
-#include "cluster/tracker/tracker.h"
 #include "tests/lib/store_fixture.h"
+#include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 

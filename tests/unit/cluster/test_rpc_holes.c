@@ -4,9 +4,9 @@
 #include <errno.h>
 
 #include "cluster/members/hole_match.h"
-#include "cluster/tracker/tracker.h"
 #include "store/holes.h"
 #include "tests/unit/cluster/rpc_fixture.h"
+#include "tracker/tracker.h"
 
 #define MANY_HOLES 4000 /* They need two pages. */
 #define UNDECIDED (-1)

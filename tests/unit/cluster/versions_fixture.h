@@ -2,7 +2,7 @@
 #pragma once
 
 #include "ipfs/kubo_damage.h"
-#include "tests/unit/cluster/tracker_fixture.h"
+#include "tests/unit/tracker/tracker_fixture.h"
 #include "types/version_info.h"
 
 static inline struct cid cid_of(unsigned i)

@@ -1,0 +1,541 @@
+#include "tracker/reconcile/rescue.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ipfs/kubo_damage.h"
+#include "tracker/tracker_internal.h"
+#include "types/bloom.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define ROWS_AT_ONCE 4000 /* The entries that one search passes, so that other work can run. */
+#define CASES_MAX 32      /* The CIDs at which a rescue works at the same time. */
+
+/* Whether Kubo has pinned a kept CID before, as far as the store knows. */
+enum former_pin {
+	FORMER_PIN_NONE,
+	FORMER_PIN_POSSIBLE,
+	FORMER_PIN_CERTAIN,
+};
+
+/* The work on one kept CID that Kubo has not listed. */
+struct rescue_case {
+	struct list link;
+	struct rescue *rescue;
+	struct cid cid;
+	struct cid pin; /* what Kubo should pin: @cid, or its frame */
+	unsigned reasons;
+	enum former_pin former;
+	bool is_direct, is_partial;
+	bool is_known; /* An earlier rescue has found the loss. */
+	bool has_root;
+	struct kubo_call *call;
+	struct store_batch batch;
+	uint64_t changed; /* the serial of the pin whose status the batch has changed, or 0 */
+};
+
+static void advance(struct rescue *rescue);
+
+/* Remembers the first error. @e may be NULL. */
+static void note_error(struct rescue *rescue, int status, const struct err *e)
+{
+	if (rescue->error.code == 0)
+		err_set(&rescue->error, status, "%s", e ? e->msg : strerror(-status));
+}
+
+static void stop(struct rescue *rescue, int status, const struct err *e)
+{
+	note_error(rescue, status, e);
+	rescue->is_stopped = true;
+}
+
+/* ---- one CID ---- */
+
+/* An upload may have failed to pin only because the disk is full. That must not prevent the
+ * collection which makes room. */
+static bool prevents_collection(const struct rescue_case *lost, int status, const struct err *e)
+{
+	if (status == 0 || status == -ENOENT)
+		return false;
+	return (lost->reasons & KEEP_AS_COPY) || !e ||
+	       status_fault(e->msg, strlen(e->msg)) != FAULT_DISK_FULL;
+}
+
+static void end_case(struct rescue_case *lost, int status, const struct err *e)
+{
+	struct rescue *rescue = lost->rescue;
+	struct err why = { 0 };
+
+	if (kubo_monitor_is_connection_error(status)) {
+		stop(rescue, status, e);
+	} else if (prevents_collection(lost, status, e)) {
+		err_set(&why, status,
+			"Kubo has lost its pin of %.200s, which could not be restored: %s",
+			cid_text(&lost->cid).s, e ? e->msg : strerror(-status));
+		note_error(rescue, status, &why);
+	}
+	list_del(&lost->link);
+	rescue->n_cases--;
+	free(lost);
+	advance(rescue);
+}
+
+/* Ends the case and returns true if its last step has failed, or the rescue was stopped. */
+static bool end_if_failed(struct rescue_case *lost, int status, const struct err *e)
+{
+	lost->call = NULL;
+	if (status == 0 && !lost->rescue->is_stopped)
+		return false;
+	end_case(lost, status, e);
+	return true;
+}
+
+static void on_pinned(void *arg, int status, const struct err *e)
+{
+	struct rescue_case *lost = arg;
+
+	lost->rescue->n_restored += status == 0;
+	if (lost->is_partial)
+		tracker_retry_holes(lost->rescue->tracker);
+	end_case(lost, status, e);
+}
+
+static void restore_pin(struct rescue_case *lost)
+{
+	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
+	int r;
+
+	subtrees_end_covers(&lost->rescue->tracker->subtrees, &lost->cid);
+	if (lost->is_direct)
+		r = kubo_pin_add(kubo, &lost->cid, PIN_DEPTH_DIRECT, true, NULL, NULL, on_pinned,
+				 lost, &lost->call);
+	else
+		r = kubo_pin_root(kubo, &lost->cid, 0, on_pinned, lost, &lost->call);
+	if (r < 0)
+		end_case(lost, r, NULL);
+}
+
+/* Finds out whether Kubo has all blocks of the CID, without fetching any. */
+static void find_tree(struct rescue_case *lost, kubo_walk_done done)
+{
+	const struct kubo_walk_options local_walk = { .purpose = KUBO_WALK_FIND,
+						      .tree.root = &lost->cid,
+						      .is_direct = lost->is_direct };
+	const int r =
+	    kubo_walk(lost->rescue->tracker->opt.kubo, &local_walk, done, lost, &lost->call);
+
+	if (r < 0)
+		end_case(lost, r, NULL);
+}
+
+/* Makes the copy stop counting, so that an attempt or a scrub checks it. Writer's thread. */
+static int write_loss(struct store_txn *txn, struct store_batch *batch)
+{
+	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
+	struct check_record record;
+	struct pin_row row;
+	int r;
+
+	checks_get(txn, &lost->cid, &record);
+	record.is_doubted = true;
+	record.has_lost_pin = lost->has_root;
+	record.is_gone = !lost->has_root;
+	lost->changed = 0;
+	r = checks_put(txn, &lost->cid, &record);
+	if (r == 0)
+		r = lost->has_root ? partial_save_unprotected(txn, &lost->cid)
+				   : holes_del(txn, &lost->cid);
+	if (r < 0)
+		return r;
+	/* A record may never have postponed an unpin, so nothing else would end the new pin. */
+	if (!(lost->reasons & KEEP_FOR_PINSET) && lost->has_root) {
+		r = records_postpone_unpin(txn, &lost->cid);
+		return r == -ENOENT ? 0 : r;
+	}
+	r = pinset_find(txn, &lost->cid, &row);
+	if (r == 0)
+		r = pin_state_mark_lost(txn, row.serial);
+	if (r == 1)
+		lost->changed = row.serial;
+	return r == 1 || r == -ENOENT ? 0 : r;
+}
+
+/* The blocks need their pin even if the store cannot write. The next scrub then checks them. */
+static void on_loss_written(struct store_batch *batch, int status)
+{
+	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
+
+	if (status == 0 && lost->changed != 0)
+		results_publish(lost->rescue->tracker, &lost->changed, 1);
+	if (!lost->has_root || lost->rescue->is_stopped)
+		end_case(lost, 0, NULL);
+	else
+		restore_pin(lost);
+}
+
+static void record_loss(struct rescue_case *lost)
+{
+	lost->batch.fn = write_loss;
+	lost->batch.done = on_loss_written;
+	store_submit(lost->rescue->tracker->opt.store, &lost->batch);
+}
+
+/* A pin that vanishes while Kubo runs was removed by a user. But a restart can go unnoticed for a
+ * moment, and an automatic collection has to be careful. */
+static bool suspects_list(const struct rescue *rescue)
+{
+	return rescue->occasion == RESCUE_BEFORE_AUTOMATIC_GC ||
+	       rescue->tracker->rescues.kubo_changes != rescue->tracker->monitor.n_changes;
+}
+
+static void on_root(void *arg, int status, const struct err *e)
+{
+	struct rescue_case *lost = arg;
+	struct rescue *rescue = lost->rescue;
+	struct err damage = { 0 };
+
+	/* A root that was set aside to be healed does not mean that the other blocks are gone. */
+	if (status == -ENOENT && lost->is_known && kubo_damage_find(&lost->cid, &damage) < 0) {
+		end_case(lost, -EIO, &damage);
+		return;
+	}
+	if (end_if_failed(lost, status == -ENOENT ? 0 : status, e))
+		return;
+	lost->has_root = status == 0;
+	if (lost->has_root && !lost->is_known && !rescue->has_reported_loss &&
+	    suspects_list(rescue)) {
+		rescue->has_reported_loss = true;
+		lost_pins_note(rescue->tracker);
+	}
+	record_loss(lost);
+}
+
+static void on_tree(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
+{
+	struct rescue_case *lost = arg;
+
+	if (end_if_failed(lost, status == -EIO ? -ENOENT : status, e))
+		return;
+	lost->has_root = true;
+	if (lost->reasons & KEEP_AS_COPY)
+		record_loss(lost);
+	else
+		restore_pin(lost);
+}
+
+static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
+{
+	struct rescue_case *lost = arg;
+	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
+	int r = 0;
+
+	if (end_if_failed(lost, status, e))
+		return;
+	if (kind != KUBO_UNPINNED) { /* Kubo has pinned it since the listing. */
+		end_case(lost, 0, NULL);
+		return;
+	}
+	if (lost->former == FORMER_PIN_CERTAIN)
+		r = kubo_block_find(kubo, &lost->cid, on_root, lost, &lost->call);
+	else
+		find_tree(lost, on_tree);
+	if (r < 0)
+		end_case(lost, r, NULL);
+}
+
+static int begin_case(struct rescue *rescue, const struct rescue_case *facts)
+{
+	struct rescue_case *lost = malloc(sizeof(*lost));
+	int r;
+
+	if (!lost)
+		return -ENOMEM;
+	*lost = *facts;
+	lost->rescue = rescue;
+	r = kubo_pin_ls_one(rescue->tracker->opt.kubo, &lost->pin,
+			    lost->is_direct ? KUBO_DIRECT : KUBO_RECURSIVE, on_kind, lost,
+			    &lost->call);
+	if (r < 0) {
+		free(lost);
+		return r;
+	}
+	list_add_tail(&rescue->cases, &lost->link);
+	rescue->n_cases++;
+	return 0;
+}
+
+/* ---- the search ---- */
+
+/* Judges a CID that is kept for the pinset. An attempt may be fetching it, or have fetched a part.
+ */
+static enum former_pin former_pin_of(const struct status_row *status,
+				     const struct check_record *record)
+{
+	const enum pin_state state = pin_state_of(status);
+
+	if (state == PIN_STATE_PINNED || state == PIN_STATE_MISSING || state == PIN_STATE_HANDOVER)
+		return FORMER_PIN_CERTAIN;
+	if (status->was_pinned && !record->is_provisional &&
+	    (record->damaged_ns != 0 || (record->checked_ns != 0 && !record->is_doubted)))
+		return FORMER_PIN_CERTAIN;
+	return status->was_pinned || record->checked_ns != 0 ? FORMER_PIN_POSSIBLE
+							     : FORMER_PIN_NONE;
+}
+
+/* Fills in what the store says about facts->cid. */
+static void read_facts(struct tracker *tracker, const struct store_txn *txn,
+		       struct rescue_case *facts)
+{
+	const struct cid *cid = &facts->cid;
+	struct check_record record;
+	struct status_row status;
+	struct pin_row row;
+	struct note note;
+	bool has_pin, is_direct;
+
+	facts->reasons = keep_reasons(tracker, txn, cid);
+	checks_get(txn, cid, &record);
+	has_pin = (facts->reasons & KEEP_FOR_PINSET) && pinset_find(txn, cid, &row) == 0 &&
+		  status_get(txn, row.serial, &status) == 0;
+	is_direct = has_pin && pin_state_is_direct(&row, &tracker->pin);
+	if (has_pin && !(is_direct && (facts->reasons & KEEP_FOR_HISTORY))) {
+		const struct op *op = ops_find(tracker, false, row.serial);
+
+		facts->former = former_pin_of(&status, &record);
+		/* An attempt has seen Kubo's pin, and its result is not stored yet. */
+		if (facts->former == FORMER_PIN_NONE && op && (op->owns_pin || op->was_listed))
+			facts->former = FORMER_PIN_POSSIBLE;
+		facts->is_direct = is_direct;
+	} else if ((facts->reasons & (KEEP_RECORD | KEEP_PART)) ||
+		   (notes_find_last_version(txn, cid, &note) == 0 &&
+		    (note.verified || record.checked_ns != 0))) {
+		facts->former = FORMER_PIN_CERTAIN;
+	}
+	if (facts->former == FORMER_PIN_NONE &&
+	    ((facts->reasons & (KEEP_FOR_HISTORY | KEEP_UNREADABLE)) ||
+	     (facts->reasons != 0 && unpin_was_pinned(txn, cid))))
+		facts->former = FORMER_PIN_POSSIBLE;
+	if (record.has_lost_pin && (facts->reasons & KEEP_AS_COPY)) {
+		facts->former = FORMER_PIN_CERTAIN;
+		facts->is_known = true;
+	}
+	if (record.is_gone) /* For the pinset, an attempt fetches the copy like a new one. */
+		facts->former =
+		    facts->reasons & KEEP_FOR_HISTORY ? FORMER_PIN_POSSIBLE : FORMER_PIN_NONE;
+}
+
+static bool has_case(const struct rescue *rescue, const struct cid *cid)
+{
+	list_each_entry (const struct rescue_case, lost, &rescue->cases, link)
+		if (cid_equal(&lost->cid, cid))
+			return true;
+	return false;
+}
+
+/* Most pins that Kubo lacks are those of other peers, or wait for their content, which is cheap to
+ * tell. If such a CID is kept for another reason, it is in another list too. */
+static bool was_never_here(const struct rescue *rescue, const struct store_txn *txn,
+			   const struct cid *cid)
+{
+	struct check_record record;
+	struct status_row status;
+
+	if (rescue->list != KEEP_LIST_PINS || status_get(txn, rescue->place.serial, &status) < 0 ||
+	    status_was_pinned(&status))
+		return false;
+	if (status.status != STATUS_PIN_QUEUED && status.status != STATUS_PIN_ERROR)
+		return status.status == STATUS_REMOTE;
+	return rescue->occasion == RESCUE_IN_ROUND &&
+	       (checks_get(txn, cid, &record) == -ENOENT ||
+		(!record.has_lost_pin && rescue->tracker->partials.n_copies == 0));
+}
+
+/* For the pinset, a pin of the other kind is no loss: the pin is changing its mode, or a round
+ * corrects it. The history needs whole trees. */
+static bool is_listed(const struct rescue *rescue, const struct cid *cid)
+{
+	if (bloom_has(rescue->listed, WANT_RECURSIVE, cid->bytes, cid->len))
+		return true;
+	return rescue->list != KEEP_LIST_LAST_VERSIONS && rescue->list != KEEP_LIST_RECORDS &&
+	       bloom_has(rescue->listed, WANT_DIRECT, cid->bytes, cid->len);
+}
+
+static int consider(struct rescue *rescue, const struct store_txn *txn, const struct cid *cid)
+{
+	const enum former_pin needed =
+	    rescue->occasion == RESCUE_IN_ROUND ? FORMER_PIN_CERTAIN : FORMER_PIN_POSSIBLE;
+	struct partial_copy copy;
+	struct rescue_case facts;
+
+	if (!cid_defined(cid) || is_listed(rescue, cid) || was_never_here(rescue, txn, cid) ||
+	    has_case(rescue, cid))
+		return 0;
+	facts = (struct rescue_case){ .former = FORMER_PIN_NONE };
+	cid_copy(&facts.cid, cid);
+	read_facts(rescue->tracker, txn, &facts);
+	facts.is_partial = !facts.is_direct && partial_read(txn, cid, &copy);
+	cid_copy(&facts.pin, facts.is_partial ? partial_pin(&copy) : cid);
+	if (facts.is_partial && (copy.is_surveyed || copy.has_root_pin))
+		facts.former = facts.reasons & KEEP_AS_COPY ? FORMER_PIN_CERTAIN : FORMER_PIN_NONE;
+	else if (facts.is_partial && !copy.has_root)
+		facts.former = FORMER_PIN_POSSIBLE;
+	if (facts.former < needed || is_listed(rescue, &facts.pin) ||
+	    frames_has(&rescue->tracker->frames, cid) || tracker_unpinning(rescue->tracker, cid))
+		return 0;
+	return begin_case(rescue, &facts);
+}
+
+static bool can_search(const struct rescue *rescue)
+{
+	return !rescue->is_stopped && rescue->list < KEEP_LIST_NR && rescue->n_cases < CASES_MAX;
+}
+
+static int search(struct rescue *rescue)
+{
+	struct store_txn *txn;
+	struct cid cid;
+	int r = store_read(rescue->tracker->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	for (int i = 0; r == 0 && i < ROWS_AT_ONCE && can_search(rescue); i++) {
+		r = keep_next(txn, rescue->list, &rescue->place, &cid);
+		if (r == 0) {
+			r = consider(rescue, txn, &cid);
+		} else if (r == -ENOENT) {
+			rescue->list++;
+			rescue->place = (struct keep_place){ .serial = 0 };
+			r = 0;
+		}
+	}
+	store_read_end(txn);
+	return r;
+}
+
+/* ---- listing Kubo's pins ---- */
+
+static void list_pins(struct rescue *rescue, enum want kind);
+
+static void on_listed(void *arg, const struct cid *cid)
+{
+	struct rescue *rescue = arg;
+
+	bloom_add(rescue->own_filter, (uint8_t)rescue->listed_kind, cid->bytes, cid->len);
+}
+
+static void on_listing_done(void *arg, int status, const struct err *e)
+{
+	struct rescue *rescue = arg;
+
+	rescue->listing = NULL;
+	if (status < 0)
+		stop(rescue, status, e);
+	if (!rescue->is_stopped && rescue->listed_kind == WANT_RECURSIVE)
+		list_pins(rescue, WANT_DIRECT);
+	advance(rescue);
+}
+
+static void list_pins(struct rescue *rescue, enum want kind)
+{
+	int r = -ENOMEM;
+
+	rescue->listed_kind = kind;
+	if (rescue->own_filter)
+		r = kubo_pin_ls(rescue->tracker->opt.kubo,
+				kind == WANT_DIRECT ? KUBO_DIRECT : KUBO_RECURSIVE, on_listed,
+				on_listing_done, rescue, &rescue->listing);
+	if (r < 0)
+		stop(rescue, r, NULL);
+}
+
+/* ---- a whole rescue ---- */
+
+static void finish(struct rescue *rescue)
+{
+	struct tracker *tracker = rescue->tracker;
+	const struct err error = rescue->error;
+
+	if (rescue->n_restored > 0)
+		log_warn("Kubo had lost %llu pins, which it now has again",
+			 (unsigned long long)rescue->n_restored);
+	if (error.code == 0)
+		tracker->rescues.kubo_changes = rescue->kubo_changes;
+	bloom_free(rescue->own_filter);
+	list_del(&rescue->link);
+	rescue->is_running = false;
+	rescue->done(rescue, error.code, &error);
+	runtime_unref(tracker);
+}
+
+static void advance(struct rescue *rescue)
+{
+	struct err e = { 0 };
+	int r;
+
+	if (rescue->listing)
+		return;
+	r = can_search(rescue) ? search(rescue) : 0;
+	if (r < 0)
+		stop(rescue, err_sys(&e, r, "cannot read which content this peer keeps"), &e);
+	if (can_search(rescue))
+		runtime_schedule_in(rescue->tracker, 1);
+	else if (rescue->n_cases == 0)
+		finish(rescue);
+}
+
+void rescue_init(struct tracker *tracker)
+{
+	list_init(&tracker->rescues.running);
+	tracker->rescues.kubo_changes = UINT64_MAX;
+}
+
+void rescue_start(struct tracker *tracker, struct rescue *rescue, enum rescue_occasion occasion,
+		  const struct bloom *listed, rescue_done_fn done)
+{
+	assert(!rescue->is_running && !tracker->closing);
+	*rescue = (struct rescue){ .is_running = true,
+				   .tracker = tracker,
+				   .occasion = occasion,
+				   .done = done,
+				   .listed = listed,
+				   .kubo_changes = tracker->monitor.n_changes };
+	list_init(&rescue->cases);
+	list_add_tail(&tracker->rescues.running, &rescue->link);
+	runtime_ref(tracker);
+	if (!listed) {
+		rescue->listed = rescue->own_filter = bloom_new();
+		list_pins(rescue, WANT_RECURSIVE);
+	}
+	runtime_schedule(tracker);
+}
+
+void rescue_cancel(struct rescue *rescue)
+{
+	if (!rescue->is_running)
+		return;
+	stop(rescue, -ECANCELED, NULL);
+	if (rescue->listing)
+		kubo_cancel(rescue->listing);
+	list_each_entry (struct rescue_case, lost, &rescue->cases, link)
+		if (lost->call)
+			kubo_cancel(lost->call);
+	runtime_schedule(rescue->tracker);
+}
+
+void rescue_continue(struct tracker *tracker)
+{
+	list_each_entry_safe (struct rescue, rescue, &tracker->rescues.running, link)
+		advance(rescue);
+}
+
+bool rescue_has(const struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (const struct rescue, rescue, &tracker->rescues.running, link)
+		if (has_case(rescue, cid))
+			return true;
+	return false;
+}

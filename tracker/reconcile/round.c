@@ -1,0 +1,796 @@
+/*
+ * The steps of a round, each of which works in batches:
+ *
+ *   1. If Kubo is available, pins in error and failed unpins are queued again, but not after a
+ *      change of the pinset, since members can change it all the time. With unpin_disable, unpins
+ *      of CIDs that were pinned again are dropped instead.
+ *   2. After a start, and when the standing or the choices of this peer have changed, pins are
+ *      queued if their state does not fit that. Then queued pins that require nothing of Kubo
+ *      become remote or sharded.
+ *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
+ *      that an import of pins that Kubo has makes no call per pin. Copies that need a
+ *      check (verified.h) stay queued.
+ *   4. A rescue (rescue.h) restores the lost pins of all that is kept. Pinned CIDs that pin/ls did
+ *      not list in their mode become unexpectedly_unpinned, and get an attempt. So do handover
+ * copies (pin_state.h).
+ *   5. Once after a start: older releases stored handover copies of pins without allocations like
+ * other remote pins, so these are searched.
+ *
+ * Listed CIDs are stored in a Bloom filter of 2 MiB, since a table would grow with the pinset. A
+ * CID that is not in the filter is certainly missing in Kubo, unless its state changed during the
+ * round. A false positive hides a missing CID until a later round, whose filter has another seed.
+ *
+ * A periodic or deferred round usually changes nothing, and a write transaction would wake the disk
+ * even then. So it only reads until a row needs a change, repeats that batch, and then writes.
+ *
+ * Failures:
+ *   - Kubo becomes unavailable: the round ends after step 2; the next one starts when Kubo is back.
+ *   - pin/ls fails otherwise: the round ends, and the tracker asks Kubo for each queued pin.
+ *   - CIDs arrive faster than the writer can process them: pages are dropped, and another round
+ *     follows.
+ */
+#include "tracker/reconcile/round.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tracker/tracker_internal.h"
+#include "types/bloom.h"
+#include "util/clock.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define PAGES_BYTES                                                                                \
+	((size_t)32 << 20) /* The memory for waiting pages; further ones are dropped.              \
+			    */
+#define SCAN_ROWS 2000     /* The number of rows that one batch reads. */
+/* A deferred round waits for this multiple of the last round's duration, or for the minimum. */
+#define DEFER_FACTOR 50
+#define DEFER_MIN_MS 10000
+#define NEEDS_WRITE (-EAGAIN) /* The result of a batch that only reads, and has found work. */
+
+/* The steps of a round, in their order. */
+enum step {
+	STEP_ERRORS,            /* Retries failed pins. */
+	STEP_MISSING,           /* Queues pins that Kubo has lost. */
+	STEP_UNPINS,            /* Retries failed unpins. */
+	STEP_UNWANTED,          /* Queues pinned pins that this peer is not to hold. */
+	STEP_WANTED,            /* Queues remote pins that this peer is to hold. */
+	STEP_CLASSIFY,          /* Makes queued pins remote or sharded. */
+	STEP_LS_RECURSIVE,      /* Lists Kubo's recursive pins. */
+	STEP_LS_DIRECT,         /* Lists Kubo's direct pins. */
+	STEP_RESCUE,            /* Restores the pins that Kubo has lost. */
+	STEP_COMPARE,           /* Finds pinned pins that Kubo has not listed. */
+	STEP_COMPARE_HANDOVERS, /* Finds handover copies that Kubo has not listed. */
+	STEP_OLD_HANDOVERS,     /* Converts the handover copies of older releases. */
+	STEP_END
+};
+
+struct round {
+	struct tracker *tracker;
+	enum step step;
+	int64_t began_ns, began_ms; /* The start, as Unix time and as monotonic time. */
+	uint64_t epoch;             /* The epoch in which the round began. */
+	struct bloom *seen;         /* The CIDs that pin/ls has listed. */
+	struct page *page;          /* The page that is being filled, or NULL. */
+	unsigned n_pages;           /* The pages that the writer has not processed yet. */
+	size_t bytes;               /* The memory that those pages use. */
+	int64_t ls_ns;              /* The Unix time at which the last pin/ls began. */
+	bool dropped;               /* Listed CIDs were dropped for lack of memory. */
+	bool failed;                /* A pin/ls, or the batch of a page, has failed. */
+	bool listed;                /* Both pin/ls calls were complete. */
+	bool busy;                  /* The batch of a step, a pin/ls or the rescue is running. */
+	bool restart;    /* A new epoch began before pin/ls, so the round begins again. */
+	bool retries;    /* Failed pins and unpins are retried before they are due. */
+	bool adapts;     /* The round includes STEP_UNWANTED or STEP_WANTED. */
+	bool only_reads; /* The batches of steps get a read transaction. */
+	struct kubo_call *call;
+	struct rescue rescue;
+	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
+	struct tracker_recovery *recovery;
+
+	/* One batch runs at a time. It has a cursor in a list, and the pins that it changed. */
+	struct store_batch batch;
+	struct pin pin;            /* A scratch buffer for the writer's thread. */
+	struct status_place place; /* Unpins and handover copies use only the serial. */
+	uint64_t changed[TRACKER_PAGE];
+	unsigned n_changed;
+};
+
+/* A batch of CIDs that pin/ls has listed. */
+struct page {
+	struct pinned_batch save;
+	struct round *round;
+	enum want want;
+	int64_t ls_ns;
+	unsigned n, n_changed;
+	struct buf cids; /* Each CID as its length and its bytes. */
+	uint64_t changed[TRACKER_PAGE];
+};
+
+static void advance(struct round *round);
+
+/* Each step begins at the start of its list. */
+static void go_to(struct round *round, enum step step)
+{
+	round->step = step;
+	round->place = (struct status_place){ 0 };
+}
+
+/* ---- epochs ---- */
+
+/* Both counters only grow, so their sum identifies the epoch. It is never 0. */
+static uint64_t current_epoch(const struct tracker *tracker)
+{
+	return tracker->monitor.n_changes + tracker->rounds.n_generations;
+}
+
+void round_note_generation(struct tracker *tracker, uint64_t generation)
+{
+	if (generation == tracker->rounds.generation)
+		return;
+	tracker->rounds.generation = generation;
+	tracker->rounds.n_generations++;
+}
+
+bool round_has_surveyed(const struct tracker *tracker)
+{
+	return tracker->rounds.surveyed_epoch == current_epoch(tracker);
+}
+
+/* ---- batches over lists ---- */
+
+static int retry_one(struct store_txn *txn, struct round *round, uint64_t serial)
+{
+	int r;
+
+	if (round->only_reads)
+		return NEEDS_WRITE;
+	r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, false)
+			    : pin_state_retry(txn, round->tracker, serial);
+	/* without a request, pins in error keep their state until the attempt ends */
+	if (r == 0 && (round->recovery || round->step == STEP_MISSING))
+		round->changed[round->n_changed++] = serial;
+	return r;
+}
+
+/* Queues a pinned pin that is not wanted here, or a remote one that is, or whose status hides a
+ * copy. */
+static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial)
+{
+	struct pin_row row;
+	enum want want;
+	int r = pinset_row(txn, serial, &row);
+
+	if (r < 0)
+		return r;
+	want = pin_state_want(round->tracker, &row, &round->pin);
+	if (round->step == STEP_WANTED
+		? !want_is_here(want) && !pin_state_hides_copy(round->tracker, txn, &row)
+		: want != WANT_REMOTE)
+		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
+	round->changed[round->n_changed++] = serial;
+	return pin_state_requeue(txn, round->tracker, serial, false);
+}
+
+static int classify_one(struct store_txn *txn, struct round *round, uint64_t serial)
+{
+	struct status_row old;
+	struct pin_row row;
+	struct cid cid;
+	enum want want;
+	int r = pin_state_read(txn, serial, &row, &old);
+
+	if (r < 0)
+		return r;
+	want = pin_state_want(round->tracker, &row, &round->pin);
+	if (old.status != STATUS_PIN_QUEUED || want == WANT_NOTHING || want_is_here(want))
+		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
+	r = cid_from_bytes(row.cid, row.cid_len, &cid, NULL);
+	if (r == 0)
+		r = pin_state_set_elsewhere(txn, round->tracker, serial, &cid, want, &old);
+	if (r < 0)
+		return r;
+	round->changed[round->n_changed++] = serial;
+	return 0;
+}
+
+/* Returns whether the status is newer than Kubo's answer from @said_ns. A time in the future comes
+ * from a wrong clock, and does not count. */
+static bool is_newer(const struct status_row *status, int64_t said_ns)
+{
+	return status->since_ns > said_ns && status->since_ns <= clock_now_ns();
+}
+
+/* Checks that pin/ls has listed a pinned pin or a handover copy. */
+static int compare_one(struct store_txn *txn, struct round *round, uint64_t serial)
+{
+	struct status_row old;
+	bool is_handover = round->step == STEP_COMPARE_HANDOVERS;
+	struct pin_row row;
+	enum want want;
+	int r = pin_state_read(txn, serial, &row, &old);
+
+	if (r < 0)
+		return r;
+	if (is_handover)
+		want = pin_state_is_direct(&row, &round->pin) ? WANT_DIRECT : WANT_RECURSIVE;
+	else
+		want = pin_state_want(round->tracker, &row, &round->pin);
+	if (!want_is_here(want) || is_newer(&old, round->began_ns) ||
+	    bloom_has(round->seen, (uint8_t)want, row.cid, row.cid_len))
+		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
+	r = pin_state_mark_lost(txn, serial);
+	if (r == 1)
+		round->changed[round->n_changed++] = serial;
+	return r < 0 ? r : 0;
+}
+
+static int find_old_handover(struct store_txn *txn, struct round *round, uint64_t serial)
+{
+	if (round->place.handover != HANDOVER_NONE)
+		return 0;
+	return round->only_reads ? NEEDS_WRITE : pin_state_mark_unchecked(txn, serial);
+}
+
+static int next_unpin(struct store_txn *txn, struct round *round)
+{
+	struct unpin_row row;
+	bool refused = tracker_unpin_refusal(round->tracker);
+	int r = round->retries || refused ? unpin_next(txn, round->place.serial, &row) : -ENOENT;
+
+	if (r < 0)
+		return r;
+	round->place.serial = row.sequence;
+	if (!refused) {
+		if (row.attempts == 0 || row.due_ns <= clock_now_ns())
+			return 0;
+		row.due_ns = clock_now_ns();
+		return round->only_reads ? NEEDS_WRITE : unpin_put(txn, &row);
+	}
+	/* With unpin_disable no other code processes the list of unpins. */
+	if (!(keep_stored_reasons(round->tracker, txn, &row.cid) & KEEP_ALLOCATED))
+		return 0;
+	return round->only_reads ? NEEDS_WRITE : unpin_del(txn, row.sequence);
+}
+
+/* Processes the next row of the step's list. Returns -ENOENT at the end of the list. */
+static int next_row(struct store_txn *txn, struct round *round)
+{
+	static const struct {
+		enum status list;
+		int (*one)(struct store_txn *txn, struct round *round, uint64_t serial);
+	} steps[STEP_END] = {
+		[STEP_ERRORS] = { STATUS_PIN_ERROR, retry_one },
+		[STEP_MISSING] = { STATUS_UNEXPECTEDLY_UNPINNED, retry_one },
+		[STEP_UNWANTED] = { STATUS_PINNED, adapt_one },
+		[STEP_WANTED] = { STATUS_REMOTE, adapt_one },
+		[STEP_CLASSIFY] = { STATUS_PIN_QUEUED, classify_one },
+		[STEP_COMPARE] = { STATUS_PINNED, compare_one },
+		[STEP_COMPARE_HANDOVERS] = { STATUS_REMOTE, compare_one },
+		[STEP_OLD_HANDOVERS] = { STATUS_REMOTE, find_old_handover },
+	};
+	int r;
+
+	if (round->step == STEP_UNPINS)
+		return next_unpin(txn, round);
+	r = round->step == STEP_COMPARE_HANDOVERS
+		? tracker_next_handover(txn, round->place.serial, &round->place.serial)
+		: status_next(txn, steps[round->step].list, &round->place);
+	if (r < 0)
+		return r;
+	r = steps[round->step].one(txn, round, round->place.serial);
+	return r == -ENOENT ? 0 : r;
+}
+
+/* Returns 1 if the step needs another batch, 0 if it is complete, or -errno. */
+static int run_step(struct store_txn *txn, struct store_batch *batch)
+{
+	struct round *round = container_of(batch, struct round, batch);
+	int r = 0;
+
+	round->n_changed = 0;
+	for (int i = 0; r == 0 && i < SCAN_ROWS && round->n_changed < TRACKER_PAGE; i++)
+		r = next_row(txn, round);
+	if (r == -ENOENT)
+		return 0;
+	return r < 0 ? r : 1;
+}
+
+/* Runs the batch as a job with a read transaction. If that fails, the cursor stays. */
+static int read_step(struct store_txn *none, struct store_batch *batch)
+{
+	struct round *round = container_of(batch, struct round, batch);
+	const struct status_place before = round->place;
+	struct store_txn *txn;
+	int r = store_read(round->tracker->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	r = run_step(txn, batch);
+	store_read_end(txn);
+	assert(round->n_changed == 0);
+	if (r < 0)
+		round->place = before;
+	return r;
+}
+
+static void submit_step(struct round *round)
+{
+	round->batch.fn = round->only_reads ? read_step : run_step;
+	if (round->only_reads)
+		store_submit_job(round->tracker->opt.store, &round->batch);
+	else
+		store_submit(round->tracker->opt.store, &round->batch);
+}
+
+static void step_done(struct store_batch *batch, int status)
+{
+	struct round *round = container_of(batch, struct round, batch);
+	struct tracker *tracker = round->tracker;
+
+	if (status < 0 && round->only_reads) {
+		round->only_reads = false;
+		submit_step(round);
+		return;
+	}
+	round->busy = false;
+	if (status < 0)
+		log_err("could not compare all pins with Kubo: %s; continuing with the next step",
+			strerror(-status));
+	else
+		results_publish(tracker, round->changed, round->n_changed);
+	if (status == 0 && round->step == STEP_COMPARE && round->epoch == current_epoch(tracker))
+		kubo_monitor_set_compared(tracker);
+	tracker->rounds.next_adapts |=
+	    status < 0 && (round->step == STEP_UNWANTED || round->step == STEP_WANTED);
+	tracker->rounds.old_handovers_found |= status == 0 && round->step == STEP_OLD_HANDOVERS;
+	if (status <= 0)
+		go_to(round, round->step + 1);
+	runtime_schedule(tracker);
+	advance(round);
+	runtime_unref(tracker);
+}
+
+/* ---- pin/ls ---- */
+
+static void page_free(struct page *page)
+{
+	if (!page)
+		return;
+	buf_deinit(&page->cids);
+	free(page);
+}
+
+static size_t bytes_of(const struct page *page)
+{
+	return sizeof(*page) + page->cids.cap;
+}
+
+/* Stores the status pinned for a listed CID whose pin is queued, failed or missing, unless its copy
+ * needs a check. */
+static int match_one(struct store_txn *txn, struct page *page, const struct cid *cid)
+{
+	struct status_row status, pinned = { .status = STATUS_PINNED, .since_ns = clock_now_ns() };
+	struct pin_row row;
+	int r = pinset_find(txn, cid, &row);
+
+	if (r == 0)
+		r = status_get(txn, row.serial, &status);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	if (status.status != STATUS_PIN_QUEUED && status.status != STATUS_PIN_ERROR &&
+	    status.status != STATUS_UNEXPECTEDLY_UNPINNED)
+		return 0;
+	if (is_newer(&status, page->ls_ns)) /* perhaps Kubo has unpinned it meanwhile */
+		return 0;
+	if (pin_state_want(page->round->tracker, &row, &page->round->pin) != page->want ||
+	    verified_proof(page->round->tracker, txn, row.serial, &page->round->pin, &status) ==
+		PROOF_NONE)
+		return 0;
+	assert(page->n_changed < TRACKER_PAGE);
+	page->changed[page->n_changed++] = row.serial;
+	r = pin_state_adopt_upload(txn, cid, page->want);
+	return r < 0 ? r : pin_state_move(txn, row.serial, pin_state_of(&status), &pinned);
+}
+
+static int match_page(struct store_txn *txn, struct store_batch *batch)
+{
+	struct page *page = container_of(batch, struct page, save.batch);
+	struct cid cid;
+	int r = 0;
+
+	page->n_changed = 0;
+	if (page->save.sync_error.code < 0)
+		return 0;
+	for (size_t at = 0; r == 0 && at < page->cids.len; at += sizeof(cid.len) + cid.len) {
+		memcpy(&cid.len, page->cids.data + at, sizeof(cid.len));
+		memcpy(cid.bytes, page->cids.data + at + sizeof(cid.len), cid.len);
+		r = match_one(txn, page, &cid);
+	}
+	return r;
+}
+
+static void page_done(struct store_batch *batch, int status)
+{
+	struct page *page = container_of(batch, struct page, save.batch);
+	struct round *round = page->round;
+	struct tracker *tracker = round->tracker;
+
+	if (status < 0) /* The store refuses changes, so the next round is deferred. */
+		round->failed = tracker->rounds.is_deferred = true;
+	else
+		results_publish(tracker, page->changed, page->n_changed);
+	assert(round->n_pages > 0);
+	round->n_pages--;
+	round->bytes -= bytes_of(page);
+	page_free(page);
+	advance(round);
+	runtime_unref(tracker);
+}
+
+/* Returns whether there are pins whose state a page of CIDs could change. */
+static bool has_unsettled_pins(struct tracker *tracker)
+{
+	struct store_info info;
+
+	return store_info_read(tracker->opt.store, &info) < 0 ||
+	       info.by_status[STATUS_PIN_QUEUED] || info.by_status[STATUS_PIN_ERROR] ||
+	       info.by_status[STATUS_UNEXPECTEDLY_UNPINNED];
+}
+
+static void submit_page(struct round *round)
+{
+	struct page *page = round->page;
+
+	round->page = NULL;
+	if (!page)
+		return;
+	if (!has_unsettled_pins(round->tracker)) {
+		page_free(page);
+		return;
+	}
+	if (round->bytes + bytes_of(page) > PAGES_BYTES) {
+		round->dropped = true;
+		page_free(page);
+		return;
+	}
+	round->n_pages++;
+	round->bytes += bytes_of(page);
+	page->save.batch.fn = match_page;
+	page->save.batch.done = page_done;
+	runtime_ref(round->tracker);
+	results_submit_pinned(round->tracker, &page->save);
+}
+
+static void on_listed(void *arg, const struct cid *cid)
+{
+	struct round *round = arg;
+	enum want want = round->step == STEP_LS_RECURSIVE ? WANT_RECURSIVE : WANT_DIRECT;
+	struct page *page = round->page ? round->page : calloc(1, sizeof(*page));
+
+	bloom_add(round->seen, (uint8_t)want, cid->bytes, cid->len);
+	if (page) {
+		page->round = round;
+		page->want = want;
+		page->ls_ns = round->ls_ns;
+	}
+	round->page = page;
+	if (!page || buf_reserve(&page->cids, sizeof(cid->len) + cid->len) < 0) {
+		round->dropped = true;
+		return;
+	}
+	buf_append(&page->cids, &cid->len, sizeof(cid->len));
+	buf_append(&page->cids, cid->bytes, cid->len);
+	if (++page->n == TRACKER_PAGE)
+		submit_page(round);
+}
+
+static void on_ls_done(void *arg, int status, const struct err *e)
+{
+	struct round *round = arg;
+	struct tracker *tracker = round->tracker;
+
+	round->call = NULL;
+	round->busy = false;
+	if (status == 0) {
+		submit_page(round);
+		round->listed = round->step == STEP_LS_DIRECT;
+		go_to(round, round->step + 1);
+	} else {
+		page_free(round->page);
+		round->page = NULL;
+		round->failed = true;
+		go_to(round, STEP_END);
+		if (!tracker->closing && kubo_monitor_is_connection_error(status) && e)
+			kubo_monitor_suspect(tracker);
+		else if (!tracker->closing)
+			log_warn("could not list the pins of Kubo (%s): checking each pin instead",
+				 e ? e->msg : strerror(-status));
+	}
+	advance(round);
+	runtime_unref(tracker);
+}
+
+static void start_ls(struct round *round)
+{
+	int r;
+
+	round->busy = true;
+	round->ls_ns = clock_now_ns();
+	runtime_ref(round->tracker);
+	r = kubo_pin_ls(round->tracker->opt.kubo,
+			round->step == STEP_LS_RECURSIVE ? KUBO_RECURSIVE : KUBO_DIRECT, on_listed,
+			on_ls_done, round, &round->call);
+	if (r < 0)
+		on_ls_done(round, r, NULL);
+}
+
+/* ---- the order of steps ---- */
+
+static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+{
+	struct round *round = container_of(rescue, struct round, rescue);
+
+	if (status < 0 && !round->tracker->closing)
+		log_warn("%s; the next comparison with Kubo tries again", e->msg);
+	round->busy = false;
+	go_to(round, STEP_COMPARE);
+	advance(round);
+}
+
+static void round_free(struct round *round)
+{
+	page_free(round->page);
+	bloom_free(round->seen);
+	pin_deinit(&round->pin);
+	free(round);
+}
+
+static void finish(struct round *round)
+{
+	struct tracker *tracker = round->tracker;
+	struct tracker_rounds *rounds = &tracker->rounds;
+
+	assert(rounds->current == round && !round->busy && round->n_pages == 0);
+	if (round->listed) {
+		bloom_free(rounds->present);
+		rounds->present = round->seen;
+		round->seen = NULL;
+	}
+	if (round->epoch == current_epoch(tracker) &&
+	    (round->listed || (round->failed && tracker->monitor.known.up)))
+		rounds->surveyed_epoch = round->epoch;
+	rounds->repeats |= round->dropped && !round->failed;
+	rounds->ended_ms = clock_mono_ms();
+	rounds->took_ms = rounds->ended_ms - round->began_ms;
+	rounds->current = NULL;
+	round_free(round);
+	runtime_schedule(tracker);
+	if (rounds->repeats)
+		round_request(tracker);
+}
+
+static void begin(struct round *round)
+{
+	round->restart = false;
+	round->retries |= round->tracker->rounds.next_retries;
+	round->tracker->rounds.next_retries = false;
+	round->adapts |= round->tracker->rounds.next_adapts;
+	round->tracker->rounds.next_adapts = false;
+	go_to(round, round->retries ? STEP_ERRORS : STEP_MISSING);
+	round->began_ms = clock_mono_ms();
+	round->began_ns = clock_now_ns();
+	round->epoch = current_epoch(round->tracker);
+}
+
+/* Without choices, only one of the two adapting steps can find a pin. */
+static bool must_adapt(const struct round *round)
+{
+	const bool holds = atomic_load(&round->tracker->standing) == STANDING_HOLDER;
+
+	return round->adapts &&
+	       (atomic_load(&round->tracker->has_chosen) || holds == (round->step == STEP_WANTED));
+}
+
+/* Skips the steps that do not apply, and starts the next piece of work or ends the round. */
+static void advance(struct round *round)
+{
+	if (round->busy)
+		return;
+	if (round->restart)
+		begin(round);
+	if (round->tracker->closing)
+		go_to(round, STEP_END);
+	if (round->step < STEP_UNWANTED && !round->tracker->monitor.known.up)
+		go_to(round, STEP_UNWANTED);
+	if (round->step == STEP_UNWANTED && !must_adapt(round))
+		go_to(round, STEP_WANTED);
+	if (round->step == STEP_WANTED && !must_adapt(round))
+		go_to(round, STEP_CLASSIFY);
+	if (round->step > STEP_CLASSIFY && !round->tracker->monitor.known.up)
+		go_to(round, STEP_END);
+	if (round->step == STEP_OLD_HANDOVERS && round->tracker->rounds.old_handovers_found)
+		go_to(round, STEP_END);
+	if (round->step == STEP_RESCUE && round->n_pages > 0)
+		return; /* the last page calls this function again */
+	if (round->step == STEP_END && round->n_pages == 0) {
+		finish(round);
+	} else if (round->step == STEP_LS_RECURSIVE || round->step == STEP_LS_DIRECT) {
+		start_ls(round);
+	} else if (round->step == STEP_RESCUE) {
+		round->busy = true;
+		rescue_start(round->tracker, &round->rescue, RESCUE_IN_ROUND, round->seen,
+			     on_rescued);
+	} else if (round->step != STEP_END) {
+		round->batch.done = step_done;
+		round->busy = true;
+		runtime_ref(round->tracker);
+		submit_step(round);
+	}
+}
+
+/* ---- requests for a round ---- */
+
+static void request(struct tracker *tracker, bool only_reads)
+{
+	struct tracker_rounds *rounds = &tracker->rounds;
+	struct round *round;
+
+	rounds->repeats = rounds->current && (rounds->current->step > STEP_CLASSIFY ||
+					      rounds->current->epoch == current_epoch(tracker));
+	if (rounds->current)
+		rounds->current->restart = !rounds->repeats;
+	if (rounds->current || tracker->closing)
+		return;
+	round = calloc(1, sizeof(*round));
+	if (!round)
+		return; /* the next request or interval starts one */
+	round->tracker = tracker;
+	round->only_reads = only_reads;
+	begin(round);
+	round->seen = bloom_new();
+	pin_init(&round->pin);
+	if (!round->seen) {
+		round_free(round);
+		return;
+	}
+	rounds->current = round;
+	advance(round);
+}
+
+void round_request(struct tracker *tracker)
+{
+	request(tracker, false);
+}
+
+void round_request_periodic(struct tracker *tracker)
+{
+	tracker->rounds.next_retries = true;
+	request(tracker, true);
+}
+
+void tracker_round(struct tracker *tracker)
+{
+	tracker->rounds.next_retries = true;
+	round_request(tracker);
+}
+
+void round_defer(struct tracker *tracker)
+{
+	tracker->rounds.is_deferred = true;
+}
+
+void round_start_deferred(struct tracker *tracker)
+{
+	struct tracker_rounds *rounds = &tracker->rounds;
+	int64_t pause_ms = DEFER_FACTOR * rounds->took_ms;
+
+	if (pause_ms < DEFER_MIN_MS)
+		pause_ms = DEFER_MIN_MS;
+	if (!rounds->is_deferred || rounds->current ||
+	    clock_mono_ms() - rounds->ended_ms < pause_ms)
+		return;
+	rounds->is_deferred = false;
+	request(tracker, true);
+}
+
+void round_adapt_next(struct tracker *tracker)
+{
+	tracker->rounds.next_adapts = true;
+}
+
+/* ---- a request to queue failed pins again: only the first two steps, also during a round ---- */
+
+static void recovery_step_done(struct store_batch *batch, int status)
+{
+	struct round *round = container_of(batch, struct round, batch);
+	struct tracker *tracker = round->tracker;
+
+	if (status < 0)
+		goto out;
+	results_publish(tracker, round->changed, round->n_changed);
+	if (tracker->closing) {
+		status = -ECANCELED;
+		goto out;
+	}
+	if (status == 0)
+		go_to(round, round->step + 1);
+	if (round->step <= STEP_MISSING) {
+		store_submit(tracker->opt.store, batch);
+		return;
+	}
+	runtime_schedule(tracker);
+	tracker_round(tracker);
+out:
+	round->recovery->done(round->recovery, status);
+	round_free(round);
+	runtime_unref(tracker);
+}
+
+int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recovery)
+{
+	struct round *round = tracker->closing ? NULL : calloc(1, sizeof(*round));
+
+	if (!round)
+		return tracker->closing ? -ECANCELED : -ENOMEM;
+	round->tracker = tracker;
+	round->recovery = recovery;
+	pin_init(&round->pin);
+	round->batch.fn = run_step;
+	round->batch.done = recovery_step_done;
+	runtime_ref(tracker);
+	store_submit(tracker->opt.store, &round->batch);
+	return 0;
+}
+
+/* ---- the filter of Kubo's pins ---- */
+
+void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid)
+{
+	if (tracker->rounds.present)
+		bloom_add(tracker->rounds.present, (uint8_t)want, cid->bytes, cid->len);
+}
+
+int tracker_pack_present(const struct tracker *tracker, struct buf *out)
+{
+	return tracker->rounds.present ? bloom_pack(tracker->rounds.present, out) : -ENODATA;
+}
+
+bool tracker_is_present(const struct bloom *present, const struct cid *cid)
+{
+	return bloom_has(present, WANT_RECURSIVE, cid->bytes, cid->len);
+}
+
+/* ---- start and stop ---- */
+
+void round_init(struct tracker *tracker, uint64_t generation)
+{
+	tracker->rounds.generation = generation;
+	tracker->rounds.n_generations = 1;
+}
+
+void round_stop(struct tracker *tracker)
+{
+	struct round *round = tracker->rounds.current;
+
+	if (!round)
+		return;
+	if (round->call)
+		kubo_cancel(round->call);
+	rescue_cancel(&round->rescue);
+}
+
+void round_deinit(struct tracker *tracker)
+{
+	bloom_free(tracker->rounds.present);
+}

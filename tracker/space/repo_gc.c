@@ -1,0 +1,536 @@
+#include "tracker/space/repo_gc.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <string.h>
+
+#include "ipfs/kubo_damage.h"
+#include "tracker/space/gc_record.h"
+#include "tracker/tracker_internal.h"
+#include "util/clock.h"
+#include "util/json_write.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
+#define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
+#define GIVE_WAY_MS 3000 /* An early collection that is shorter may finish although pins wait. */
+/* Kubo's words for a pinned block that a collection cannot read. Source: Kubo, gc/gc.go. */
+#define KUBO_GC_HOLE "could not retrieve links for"
+
+void repo_gc_init(struct tracker *tracker)
+{
+	list_init(&tracker->space.gc.watches);
+	list_init(&tracker->space.gc.waiting);
+	tracker->space.gc.has_record = gc_record_load(store_folder(tracker->opt.store),
+						      &tracker->space.state, clock_mono_ms());
+	tracker->space.gc.recorded = tracker->space.state;
+}
+
+void repo_gc_stop(struct tracker *tracker)
+{
+	const struct repo_space *space = &tracker->space;
+	struct room room;
+
+	pthread_mutex_lock(&tracker->lock);
+	room = space->state;
+	pthread_mutex_unlock(&tracker->lock);
+	if (space->gc.is_running)
+		room_note_end(&room, space->gc.began_ms, clock_mono_ms(), true);
+	if (room.guarded && (space->gc.has_record || space->gc.is_running))
+		gc_record_save(store_folder(tracker->opt.store), &room, clock_mono_ms());
+	tracker_gc_cancel(tracker);
+}
+
+void repo_gc_deinit(struct tracker *tracker)
+{
+	buf_deinit(&tracker->space.gc.keys);
+	block_marks_deinit(&tracker->space.gc.met_holes);
+	block_marks_deinit(&tracker->space.gc.searched_holes);
+	block_marks_deinit(&tracker->space.gc.checked_leftovers);
+}
+
+/* ---- reports ---- */
+
+void repo_gc_publish(struct tracker *tracker)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	pthread_mutex_lock(&tracker->lock);
+	if (!repo_space_is_collecting(tracker))
+		gc->since_ms = 0;
+	else if (gc->since_ms == 0)
+		gc->since_ms = clock_mono_ms();
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+bool tracker_is_collecting(struct tracker *tracker)
+{
+	bool is_collecting;
+
+	pthread_mutex_lock(&tracker->lock);
+	is_collecting = tracker->space.gc.since_ms != 0;
+	pthread_mutex_unlock(&tracker->lock);
+	return is_collecting;
+}
+
+static uint64_t count_queued_pins(const struct tracker *tracker)
+{
+	struct store_info info;
+
+	return store_info_read(tracker->opt.store, &info) == 0 ? info.by_status[STATUS_PIN_QUEUED]
+							       : 0;
+}
+
+void repo_gc_problems(struct tracker *tracker, struct problems *problems)
+{
+	const struct repo_gc *gc = &tracker->space.gc;
+	uint64_t n_pins;
+	int64_t since_ms;
+
+	pthread_mutex_lock(&tracker->lock);
+	since_ms = gc->since_ms;
+	if (gc->failure.code != 0) {
+		problems_add(problems, PROBLEM_COLLECTION_FAILED,
+			     fact_error("error", gc->failure.msg),
+			     fact_flag("timed_out", gc->cause == GC_CAUSE_TIMEOUT),
+			     fact_flag("kubo_ended", gc->cause == GC_CAUSE_KUBO_ENDED),
+			     fact_flag("other_cause", gc->cause == GC_CAUSE_OTHER),
+			     fact_flag("unpin_disable", tracker_unpin_refusal(tracker) &&
+							    atomic_load(&gc->has_met_hole)));
+		problems_set_period(problems, gc->tried_ms, gc->tried_ms);
+	}
+	pthread_mutex_unlock(&tracker->lock);
+	if (since_ms == 0 || clock_mono_ms() < since_ms + GC_NOTICED_MS)
+		return;
+	n_pins = count_queued_pins(tracker);
+	if (n_pins > 0)
+		problems_add(problems, PROBLEM_COLLECTION_SLOW,
+			     fact_number("seconds", (clock_mono_ms() - since_ms) / 1000),
+			     fact_number("pins", n_pins));
+}
+
+/* ---- one collection ---- */
+
+static void cancel_steps(struct tracker *tracker)
+{
+	rescue_cancel(&tracker->space.gc.rescue);
+	frames_cancel(tracker);
+	if (tracker->space.gc.call)
+		kubo_cancel(tracker->space.gc.call);
+}
+
+static void cancel(struct tracker *tracker, enum gc_cancellation reason)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	assert(gc->is_running && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC);
+	assert(reason != GC_GIVES_WAY || gc->is_early);
+	if (gc->cancellation != GC_NOT_CANCELLED)
+		return;
+	gc->cancellation = reason;
+	cancel_steps(tracker);
+}
+
+static void note_gc_start(struct tracker *tracker)
+{
+	ops_restart_fetches(tracker);
+	repo_gc_publish(tracker);
+	tracker->space.gc.began_ms = clock_mono_ms();
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.is_collecting = true;
+	room_note_start(&tracker->space.state);
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+static void note_gc_end(struct tracker *tracker, bool gave_way)
+{
+	struct repo_space *space = &tracker->space;
+
+	pthread_mutex_lock(&tracker->lock);
+	room_note_end(&space->state, space->gc.began_ms, clock_mono_ms(),
+		      gave_way || space->gc.cancellation == GC_IS_INTERRUPTED);
+	pthread_mutex_unlock(&tracker->lock);
+	repo_gc_publish(tracker);
+	if (gave_way)
+		log_info("the garbage collection has given way to other work, and stays due");
+	else
+		space->was_wanted = false;
+	/* A user who has removed the cause of a failure expects the next start to try again. */
+	space->gc.has_record = space->state.guarded && space->gc.failure.code == 0;
+	if (space->gc.failure.code != 0)
+		gc_record_remove(store_folder(tracker->opt.store));
+	if (space->state.guarded)
+		repo_space_await_size(tracker);
+}
+
+static int write_gc_entry(struct buf *out, const char *key, const char *error)
+{
+	int r = buf_str(out, out->len ? ",{" : "{");
+
+	if (r == 0 && key)
+		r = json_print(out, "\"key\":%s", key);
+	if (r == 0 && error)
+		r = json_print(out, "%r\"error\":%s", key ? "," : "", error);
+	return r < 0 ? r : buf_byte(out, '}');
+}
+
+/* Returns whether @error is new. A hole in another program's pin must not cause scrub after scrub.
+ */
+static bool remember_hole(struct block_marks *known, const char *error)
+{
+	const struct block_key key = block_key_of((const uint8_t *)error, strlen(error));
+
+	return !block_marks_get(known, &key) && block_marks_add(known, &key, 1) == 0;
+}
+
+static void note_gc_error(struct tracker *tracker, const char *error)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!strstr(error, KUBO_GC_HOLE))
+		return;
+	gc->has_met_hole = true;
+	if (gc->knows_all_holes)
+		gc->has_new_hole |= remember_hole(&gc->met_holes, error);
+	gc->suspects_leftovers = tracker->space.state.guarded;
+	if (gc->suspects_leftovers && remember_hole(&gc->searched_holes, error))
+		block_marks_deinit(&gc->checked_leftovers);
+	if (gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC)
+		cancel(tracker, GC_IS_DOOMED);
+}
+
+static void on_gc_entry(void *arg, const char *key, const char *error)
+{
+	struct tracker *tracker = arg;
+	struct repo_space *space = &tracker->space;
+	size_t before = space->gc.keys.len;
+
+	pthread_mutex_lock(&tracker->lock);
+	if (write_gc_entry(&space->gc.keys, key, error) < 0)
+		space->gc.keys.len = before;
+	if (error && space->gc.failure.code == 0)
+		err_set(&space->gc.failure, -EREMOTEIO, "%s", error);
+	pthread_mutex_unlock(&tracker->lock);
+	if (error)
+		note_gc_error(tracker, error);
+	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
+		watch->each(watch, key, error);
+}
+
+static void end_watches(struct list *watches, int status, const struct err *e)
+{
+	while (!list_empty(watches)) {
+		struct tracker_gc_watch *watch =
+		    container_of(watches->next, struct tracker_gc_watch, item);
+
+		list_del(&watch->item);
+		watch->done(watch, status, e);
+	}
+}
+
+static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e);
+
+/* An automatic collection that has not reached Kubo is only postponed, and the absence of Kubo has
+ * its own report. */
+static bool is_gc_failure(const struct repo_gc *gc, int status)
+{
+	if (status == 0 || status == -ECANCELED)
+		return false;
+	return gc->call || gc->occasion != RESCUE_BEFORE_AUTOMATIC_GC ||
+	       !kubo_monitor_is_connection_error(status);
+}
+
+/* Returns whether Kubo has ended during the call. Kubo sends nothing while it marks, so libcurl may
+ * take the closed connection for a stale one, and report that the next one was refused. */
+static bool has_lost_kubo(const struct repo_gc *gc, int status)
+{
+	return status == -ECONNRESET || (kubo_monitor_is_connection_error(status) &&
+					 clock_mono_ms() >= gc->began_ms + GC_NOTICED_MS);
+}
+
+/* Keeps the error @e that has ended the collection. The caller has locked tracker.lock. */
+static void keep_error(struct repo_gc *gc, int status, const struct err *e)
+{
+	gc->error = gc->cancellation == GC_IS_DOOMED ? gc->failure : *e;
+	if (!is_gc_failure(gc, status))
+		return;
+	if (gc->failure.code == 0)
+		gc->failure = *e;
+	if (gc->call && status == -ETIMEDOUT)
+		gc->cause = GC_CAUSE_TIMEOUT;
+	else if (gc->call && has_lost_kubo(gc, status))
+		gc->cause = GC_CAUSE_KUBO_ENDED;
+}
+
+static void on_gc_done(void *arg, int status, const struct err *e)
+{
+	struct tracker *tracker = arg;
+	struct repo_space *space = &tracker->space;
+	const bool gave_way = status == -ECANCELED && space->gc.cancellation == GC_GIVES_WAY;
+	struct err failed = { 0 };
+	struct list ended;
+	int r = 0;
+
+	space->gc.n_ended += space->gc.call && !gave_way;
+	list_init(&ended);
+	list_move_all(&space->gc.watches, &ended);
+	pthread_mutex_lock(&tracker->lock);
+	if (gave_way)
+		err_set(&space->gc.error, status, "the collection has given way to other work");
+	else if (status < 0 && e)
+		keep_error(&space->gc, status, e);
+	space->gc.call = NULL;
+	space->gc.is_running = false;
+	pthread_mutex_unlock(&tracker->lock);
+	note_gc_end(tracker, gave_way);
+	if (!list_empty(&space->gc.waiting)) {
+		list_move_all(&space->gc.waiting, &space->gc.watches);
+		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, &failed);
+	}
+	end_watches(&ended, status, e);
+	if (r < 0)
+		end_watches(&space->gc.watches, r, &failed);
+	runtime_publish_activity(tracker);
+	runtime_unref(tracker);
+}
+
+static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
+{
+	if (tracker->closing)
+		return err_sys(e, -ECANCELED, "starting garbage collection");
+	if (kubo_damage_counts().wrong > 0)
+		return err_set(
+		    e, -EIO,
+		    "Kubo has damaged blocks, so a garbage collection could delete the intact "
+		    "ones below them: run `%s` first, which " KUBO_DAMAGE_HARM,
+		    kubo_damage_command(true));
+	return 0;
+}
+
+static void start_rescue(struct tracker *tracker);
+
+static void on_protected(struct tracker *tracker, int status, const struct err *e)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+	struct err why = *e;
+
+	if (status == 0)
+		status = check_gc_is_safe(tracker, &why);
+	else if (status != -ECANCELED && !kubo_monitor_is_connection_error(status))
+		lost_pins_note_failure(tracker);
+	if (status == 0 && gc->cancellation != GC_NOT_CANCELLED)
+		status = err_sys(&why, -ECANCELED, "starting garbage collection");
+	if (status == 0 && gc->kubo_changes != tracker->monitor.n_changes) {
+		start_rescue(tracker); /* Kubo may have restarted, and lost further pins. */
+		return;
+	}
+	if (status == 0 && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC &&
+	    tracker_collections_wait(tracker))
+		status = err_set(&why, -ECANCELED, "Kubo has lost pins; see health/problems");
+	if (status == 0 && gc->urgency == FRAMES_LOSE_NOTHING && tracker_holes_delay_gc(tracker))
+		status = err_set(&why, -ECANCELED, "a block is missing; see health/problems");
+	if (status == 0) {
+		status =
+		    kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &gc->call);
+		if (status == 0)
+			return;
+		err_sys(&why, status, "starting garbage collection");
+	}
+	repo_space_note_unpinned(tracker); /* The garbage is still there. */
+	on_gc_done(tracker, status, &why);
+}
+
+static void on_framed(struct tracker *tracker, int status, const struct err *e)
+{
+	tracker->space.gc.knows_all_holes = tracker->frames.is_complete;
+	tracker->space.gc.has_met_hole = status < 0 && status != -ECANCELED;
+	on_protected(tracker, status, e);
+}
+
+static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+{
+	struct tracker *tracker = container_of(rescue, struct tracker, space.gc.rescue);
+	const struct tracker_partials *partials = &tracker->partials;
+
+	tracker->space.gc.knows_all_holes = true;
+	if (status == 0 && check_gc_is_safe(tracker, NULL) == 0 &&
+	    (partials->n_copies > 0 || partials->is_outdated))
+		frames_prepare_collection(tracker, tracker->space.gc.urgency, on_framed);
+	else
+		on_protected(tracker, status, e);
+}
+
+static void start_rescue(struct tracker *tracker)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	gc->kubo_changes = tracker->monitor.n_changes;
+	rescue_start(tracker, &gc->rescue, gc->occasion, NULL, on_rescued);
+}
+
+/* Returns whether a pin or a user lacks space. */
+static bool has_run_out(struct tracker *tracker)
+{
+	struct room room;
+
+	return tracker->space.was_wanted ||
+	       (repo_space_measure(tracker, &room) && room.guarded && room_for_pins(&room) <= 0);
+}
+
+static enum frames_urgency urgency_of(struct tracker *tracker, enum rescue_occasion occasion)
+{
+	if (has_run_out(tracker))
+		return FRAMES_LOSE_UNCHECKED;
+	return occasion == RESCUE_BEFORE_REQUESTED_GC ? FRAMES_LOSE_HIDDEN : FRAMES_LOSE_NOTHING;
+}
+
+static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e)
+{
+	struct repo_space *space = &tracker->space;
+	int r = check_gc_is_safe(tracker, e);
+
+	assert(!space->gc.is_running);
+	if (r < 0)
+		return r;
+	pthread_mutex_lock(&tracker->lock);
+	space->gc.keys.max = GC_KEYS_MAX;
+	buf_reset(&space->gc.keys);
+	space->gc.error = space->gc.failure = (struct err){ 0 };
+	space->gc.cause = GC_CAUSE_OTHER;
+	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
+	space->gc.is_running = true;
+	pthread_mutex_unlock(&tracker->lock);
+	runtime_ref(tracker);
+	if (!atomic_exchange(&space->gc.has_met_hole, false))
+		block_marks_deinit(&space->gc.searched_holes);
+	space->gc.n_repeats = 0;
+	space->gc.occasion = occasion;
+	space->gc.is_early = false;
+	space->gc.cancellation = GC_NOT_CANCELLED;
+	atomic_store(&space->gc.has_waiter, false);
+	space->gc.urgency = urgency_of(tracker, occasion);
+	note_gc_start(tracker);
+	start_rescue(tracker);
+	return 0;
+}
+
+/* ---- requests ---- */
+
+int tracker_admit_gc(struct tracker *tracker, struct err *e)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!gc->is_running)
+		return check_gc_is_safe(tracker, e);
+	gc->is_early = false;
+	return err_set(e, -EBUSY, "Kubo is already collecting garbage");
+}
+
+int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+	int r;
+
+	if (!gc->is_running) {
+		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, e);
+		if (r == 0 && watch)
+			list_add_tail(&gc->watches, &watch->item);
+		return r;
+	}
+	if (!watch)
+		return tracker_admit_gc(tracker, e);
+	list_add_tail(&gc->waiting, &watch->item);
+	if (gc->is_early)
+		cancel(tracker, GC_GIVES_WAY);
+	return 0;
+}
+
+void tracker_gc_cancel(struct tracker *tracker)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!gc->is_running)
+		return;
+	gc->cancellation = GC_IS_INTERRUPTED;
+	list_move_all(&gc->waiting, &gc->watches);
+	cancel_steps(tracker);
+}
+
+/* ---- the schedule ---- */
+
+static int start_automatic(struct tracker *tracker, bool is_early)
+{
+	const int r = start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
+
+	if (r == 0)
+		tracker->space.gc.is_early = is_early;
+	return r;
+}
+
+int repo_gc_repeat(struct tracker *tracker)
+{
+	const struct repo_gc *gc = &tracker->space.gc;
+
+	return gc->is_running ? -EBUSY : start_automatic(tracker, gc->is_early);
+}
+
+/* Returns whether a collection would delete blocks that are about to be pinned. It waits for an
+ * upload, and for a fetch unless the room of the pins or of a user has run out. */
+static bool would_lose_work(const struct tracker *tracker, const struct room *room)
+{
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		if (repo_space_has_fetched(op) && !op_is_stalled(op) && room_for_pins(room) > 0 &&
+		    !tracker->space.user_lacks_room)
+			return true;
+	return atomic_load(&tracker->space.gc.n_delays) > 0;
+}
+
+void repo_gc_start_if_due(struct tracker *tracker, const struct room *room, bool is_wanted)
+{
+	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
+	    tracker->space.awaits_size || tracker->space.gc.is_running ||
+	    room_collect_ms(room, is_wanted) > clock_mono_ms() || kubo_damage_counts().wrong > 0 ||
+	    would_lose_work(tracker, room) ||
+	    (tracker_holes_delay_gc(tracker) && !has_run_out(tracker)))
+		return;
+	log_info("Kubo has %lld MB left for pins%s: collecting garbage",
+		 room_megabytes(room_for_pins(room)),
+		 room_is_limited_by_inodes(room) ? ", counting the inodes of its disk" : "");
+	start_automatic(tracker, !room_is_urgent(room, is_wanted));
+}
+
+/* An upload counts too: its pin follows, and the collection would delete its blocks. */
+static bool delays_work(const struct tracker *tracker)
+{
+	return atomic_load(&tracker->space.gc.has_waiter) ||
+	       atomic_load(&tracker->space.gc.n_delays) > 0 || count_queued_pins(tracker) > 0;
+}
+
+/* The record is written when a collection has ended, and at the first unpin after it. */
+static void update_record(struct tracker *tracker, const struct room *room)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	if (!gc->has_record || tracker->space.is_collecting ||
+	    (room->collected_ms == gc->recorded.collected_ms &&
+	     room->has_unpinned == gc->recorded.has_unpinned))
+		return;
+	gc->recorded = *room;
+	gc_record_save(store_folder(tracker->opt.store), room, clock_mono_ms());
+}
+
+void repo_gc_review(struct tracker *tracker, const struct room *room, bool is_wanted)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	update_record(tracker, room);
+	gc->is_postponed = room_is_postponed(room, clock_mono_ms());
+	if (!gc->is_running || !gc->is_early)
+		return;
+	if (room_is_urgent(room, is_wanted))
+		gc->is_early = false;
+	else if (clock_mono_ms() >= gc->began_ms + GIVE_WAY_MS && delays_work(tracker))
+		cancel(tracker, GC_GIVES_WAY);
+}

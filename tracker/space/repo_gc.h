@@ -1,0 +1,101 @@
+/*
+ * Runs garbage collections in Kubo, on request and when room.h says that one is due. Call the
+ * functions on the loop's thread.
+ *
+ * Invariants:
+ *   - Only Kubo deletes blocks, under its own lock. It never sweeps after an incomplete mark, so a
+ *     collection can be cancelled at any moment.
+ *   - No collection starts while a wrong block is known.
+ *   - Only an early collection gives way. It can become urgent or requested, but never early again.
+ *   - Giving way is neither a failure nor a finished collection.
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "tracker/reconcile/frames.h"
+#include "tracker/reconcile/rescue.h"
+#include "tracker/space/room.h"
+#include "types/problem.h"
+
+/* Why pinfs has cancelled the running collection. */
+enum gc_cancellation {
+	GC_NOT_CANCELLED,
+	GC_GIVES_WAY,
+	GC_IS_INTERRUPTED, /* The peer stops. The collection stays due, as if it gave way. */
+	GC_IS_DOOMED,      /* Kubo has met a hole. It would read all the rest, and free nothing. */
+};
+
+/* The causes of a failure that have their own advice. */
+enum gc_cause {
+	GC_CAUSE_OTHER,
+	GC_CAUSE_TIMEOUT,
+	GC_CAUSE_KUBO_ENDED,
+};
+
+/* The garbage collections that the tracker starts in Kubo. */
+struct repo_gc {
+	/* The @rescue is running, or the @call that follows it. It changes under tracker.lock. */
+	bool is_running;
+	struct rescue rescue;
+	struct kubo_call *call;
+	enum rescue_occasion occasion;
+	enum frames_urgency urgency;
+	bool is_early; /* see room.h */
+	enum gc_cancellation cancellation;
+	atomic_bool has_waiter;       /* see tracker_note_gc_waiter */
+	bool is_postponed;            /* the last result of room_is_postponed */
+	bool has_record;              /* The schedule is worth a record (gc_record.h). */
+	struct room recorded;         /* the schedule in that record */
+	bool knows_all_holes;         /* Each partial copy had its frame when the @call began. */
+	struct block_marks met_holes; /* the errors of Kubo about other holes */
+	bool has_new_hole; /* One of these is new. The scrub resets this when it begins. */
+	/* The errors about any holes since a collection has last met none, and the leftovers
+	 * (leftovers.h) that have got a check since the newest of these errors. */
+	struct block_marks searched_holes, checked_leftovers;
+	bool suspects_leftovers;  /* leftovers.c resets this when it begins to search. */
+	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */
+	unsigned n_repeats;       /* How often that collection has been repeated (gc_repeat.h). */
+	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the rescue */
+	int64_t began_ms;         /* The monotonic time at which the last collection began. */
+	uint64_t n_ended; /* The number of collections that have ended without giving way. */
+	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
+	 * will observe the next one. */
+	struct list watches, waiting;
+	/* The result of the last collection, protected by tracker.lock: the removed blocks as a
+	 * JSON array without its brackets, and the error if the collection failed. */
+	struct buf keys;
+	struct err error;
+	/* The next four fields are for health/problems, and are protected by tracker.lock too. */
+	struct err failure; /* Why the last collection has failed, or has removed nothing. */
+	enum gc_cause cause;
+	int64_t tried_ms;    /* The Unix time at which that collection began. */
+	int64_t since_ms;    /* The monotonic time from which anybody's collection runs, or 0. */
+	atomic_int n_delays; /* The number of requests to postpone automatic collections. */
+};
+
+/* Initializes the module, and continues the recorded schedule. */
+void repo_gc_init(struct tracker *tracker);
+
+/* Cancels the collections, and records the schedule. */
+void repo_gc_stop(struct tracker *tracker);
+
+/* Frees the result of the last garbage collection. */
+void repo_gc_deinit(struct tracker *tracker);
+
+/* Starts an automatic collection, which is early if the last one was. Returns 0 or -errno. */
+int repo_gc_repeat(struct tracker *tracker);
+
+/* Reports a garbage collection that delays pins, or has failed. Any thread may call it. */
+void repo_gc_problems(struct tracker *tracker, struct problems *problems);
+
+/* Starts an automatic collection if it is due, and nothing delays it. @is_wanted says that a pin or
+ * a user lacks space. */
+void repo_gc_start_if_due(struct tracker *tracker, const struct room *room, bool is_wanted);
+
+/* Lets an early collection become urgent or give way, and keeps the record up to date. Call it
+ * after each measurement of the @room. */
+void repo_gc_review(struct tracker *tracker, const struct room *room, bool is_wanted);
+
+/* Updates what tracker_is_collecting returns. Call it each second. */
+void repo_gc_publish(struct tracker *tracker);

@@ -1,0 +1,153 @@
+#include "tracker/space/repo_space.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "ipfs/kubo_disk.h"
+#include "tracker/tracker_internal.h"
+#include "util/disk_space.h"
+
+/* ---- measuring: any thread ---- */
+
+bool repo_space_measure(struct tracker *tracker, struct room *ret)
+{
+	struct disk_space disk;
+	struct path blocks;
+
+	pthread_mutex_lock(&tracker->lock);
+	*ret = tracker->space.state;
+	strcpy(blocks.s, tracker->space.blocks.s);
+	pthread_mutex_unlock(&tracker->lock);
+	ret->collections_wait = tracker_collections_wait(tracker);
+	if (!blocks.s[0] || !disk_space_measure(blocks.s, &disk))
+		return false;
+	ret->disk_size = disk.size;
+	ret->disk_free = disk.free;
+	ret->inode_bytes = disk.inode_bytes;
+	ret->is_inode_bound = disk.is_inode_bound;
+	return true;
+}
+
+bool repo_space_lacks_inodes(struct tracker *tracker)
+{
+	struct path blocks;
+
+	if (!tracker)
+		return false;
+	pthread_mutex_lock(&tracker->lock);
+	blocks = tracker->space.blocks;
+	pthread_mutex_unlock(&tracker->lock);
+	return disk_space_lacks_inodes(blocks.s);
+}
+
+/* ---- the repository ---- */
+
+void repo_space_locate(struct tracker *tracker)
+{
+	struct kubo_sync kubo = { .ipfs_path = tracker->monitor.ipfs_path };
+	struct path repository, blocks = { "" };
+	struct stat own, theirs;
+	bool found;
+
+	memcpy(kubo.id, tracker->monitor.known.id, sizeof(kubo.id));
+	found = kubo_sync_find(&kubo, &repository) && kubo_disk_blocks(&repository, &blocks);
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.blocks = blocks;
+	if (found)
+		tracker->space.repository = repository;
+	tracker->space.state.guarded = found && kubo_disk_is_own(&repository);
+	tracker->space.shares_disk = found && stat(blocks.s, &theirs) == 0 &&
+				     stat(store_folder(tracker->opt.store), &own) == 0 &&
+				     own.st_dev == theirs.st_dev;
+	pthread_mutex_unlock(&tracker->lock);
+	lost_pins_locate(tracker, tracker->space.state.guarded ? &repository : NULL);
+}
+
+bool repo_space_is_unknown(const struct tracker *tracker)
+{
+	return tracker->space.blocks.s[0] && tracker->monitor.stat_call &&
+	       (tracker->space.awaits_size || !tracker->monitor.known.repo_known);
+}
+
+void repo_space_await_size(struct tracker *tracker)
+{
+	tracker->space.awaits_size = true;
+	tracker->space.size_is_old = tracker->monitor.stat_call != NULL;
+	kubo_monitor_refresh_repo(tracker);
+}
+
+bool repo_space_is_collecting(const struct tracker *tracker)
+{
+	return tracker->space.gc.is_running || tracker->monitor.is_locked;
+}
+
+void repo_space_note_unpinned(struct tracker *tracker)
+{
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.state.has_unpinned = true;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+bool repo_space_is_watched(const struct op *op)
+{
+	return op->room.limit == FETCH_WATCHED && op->state == OP_PINNING && op->call &&
+	       !op->is_obsolete;
+}
+
+bool repo_space_has_fetched(const struct op *op)
+{
+	return repo_space_is_watched(op) &&
+	       (op->progress == PROGRESS_FETCHING || !op_is_stalled(op));
+}
+
+/* ---- the size ---- */
+
+static void note_usable(struct tracker *tracker)
+{
+	struct room room;
+	int64_t beyond = 0;
+
+	if (tracker->space.state.guarded && repo_space_measure(tracker, &room))
+		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
+			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
+	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
+}
+
+/* Reduces the passing bytes by what the repository has lost, whoever has collected it. The caller
+ * has locked tracker.lock. */
+static void forget_collected(struct tracker *tracker)
+{
+	struct tracker_kubo *known = &tracker->monitor.known;
+	const struct repo_space *space = &tracker->space;
+	const uint64_t before = space->state.repo_size;
+	const uint64_t lost = before > known->repo.repo_size ? before - known->repo.repo_size : 0;
+
+	known->passing -= lost < known->passing ? lost : known->passing;
+	/* The growth during a collection hides a part of the loss. */
+	if (space->is_collecting && !space->gc.is_running && !space->state.has_unpinned)
+		known->passing = 0;
+}
+
+bool repo_space_note_size(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+	struct room room;
+	const bool is_measured = repo_space_measure(tracker, &room);
+
+	if (space->awaits_size && space->size_is_old) {
+		repo_space_await_size(tracker);
+		return false;
+	}
+	space->awaits_size = false;
+	pthread_mutex_lock(&tracker->lock);
+	forget_collected(tracker);
+	space->state.repo_size = tracker->monitor.known.repo.repo_size;
+	space->state.repo_max = tracker->monitor.known.repo.storage_max;
+	space->state.inode_bytes = is_measured ? room.inode_bytes : room.collected_inode_bytes;
+	if (tracker->monitor.known.repo_ns != 0)
+		room_note_size(&space->state, space->is_collecting && !space->gc.is_running);
+	space->is_collecting = tracker->space.gc.is_running;
+	pthread_mutex_unlock(&tracker->lock);
+	note_usable(tracker);
+	return true;
+}

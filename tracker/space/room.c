@@ -1,0 +1,193 @@
+#include "tracker/space/room.h"
+
+#define MIB ((uint64_t)1 << 20)
+#define RESERVE_PART 5 /* The reserve of a small disk is a fifth of its size. */
+#define RESERVE_MAX (1024 * MIB)
+#define FLOOR_PART 10
+#define FLOOR_MAX (256 * MIB)
+#define NEAR_PART 10 /* Garbage is collected in the last tenth of StorageMax, as in Kubo. */
+#define NOISE MIB    /* Kubo's database grows by so much without any content */
+/* Without much growth, a collection waits for so many times the duration of the last one. */
+#define REST_URGENT_FACTOR 20
+#define REST_EARLY_FACTOR 200
+#define REST_WANTED_MS 500
+#define REST_MS 60000
+
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+uint64_t room_reserve(const struct room *room)
+{
+	return lesser(room->disk_size / RESERVE_PART, RESERVE_MAX);
+}
+
+uint64_t room_floor(const struct room *room)
+{
+	return lesser(room->disk_size / FLOOR_PART, FLOOR_MAX);
+}
+
+uint64_t room_to_leave(const struct room *room)
+{
+	const uint64_t short_below =
+	    room->repo_max > 0 ? 0 : room->repo_size / (ROOM_SHORT_PART - 1);
+
+	return greater(room_reserve(room), short_below) + room_reserve(room) / 2;
+}
+
+static int64_t on_disk(const struct room *room)
+{
+	return (int64_t)room->disk_free - (int64_t)room_reserve(room);
+}
+
+static int64_t in_repository(const struct room *room)
+{
+	return room->guarded && room->repo_max > 0
+		   ? (int64_t)room->repo_max - (int64_t)room->repo_size
+		   : INT64_MAX;
+}
+
+int64_t room_for_pins(const struct room *room)
+{
+	return on_disk(room) < in_repository(room) ? on_disk(room) : in_repository(room);
+}
+
+bool room_is_limited_by_disk(const struct room *room)
+{
+	return room_for_pins(room) == on_disk(room);
+}
+
+bool room_is_limited_by_inodes(const struct room *room)
+{
+	return room->is_inode_bound && room_is_limited_by_disk(room);
+}
+
+int64_t room_for_users(const struct room *room)
+{
+	return room->guarded ? (int64_t)room->disk_free - (int64_t)room_floor(room) : INT64_MAX;
+}
+
+static bool is_disk_near_limit(const struct room *room)
+{
+	return on_disk(room) < (int64_t)room_reserve(room) / 2;
+}
+
+/* Returns the distance from a limit at which garbage is collected, or 0 if no limit is
+ * that near. */
+static uint64_t near_margin(const struct room *room)
+{
+	if (is_disk_near_limit(room))
+		return room_reserve(room) / 2;
+	if (in_repository(room) < (int64_t)room->repo_max / NEAR_PART)
+		return room->repo_max / NEAR_PART;
+	return 0;
+}
+
+/* Returns the growth since the last collection. Tiny blocks can take all inodes, and hardly show in
+ * the size of the repository. */
+static uint64_t growth(const struct room *room)
+{
+	const uint64_t bytes = room->repo_size - lesser(room->collected_size, room->repo_size);
+	const uint64_t inode_bytes =
+	    room->inode_bytes - lesser(room->collected_inode_bytes, room->inode_bytes);
+
+	return room->is_inode_bound && is_disk_near_limit(room) ? greater(bytes, inode_bytes)
+								: bytes;
+}
+
+bool room_is_urgent(const struct room *room, bool is_wanted)
+{
+	const int64_t left = room_for_pins(room);
+
+	return is_wanted ||
+	       (left < (int64_t)near_margin(room) / 2 && left <= (int64_t)growth(room));
+}
+
+static int64_t due_ms(const struct room *room, bool is_wanted, bool is_urgent)
+{
+	const uint64_t margin = near_margin(room);
+	const uint64_t grown = growth(room);
+	const bool has_grown_much =
+	    grown >= greater(NOISE, (margin > 0 ? margin : room_reserve(room) / 2) / 2);
+	const int64_t least_ms = is_wanted ? REST_WANTED_MS : REST_MS;
+	const int64_t rest_ms =
+	    (is_urgent ? REST_URGENT_FACTOR : REST_EARLY_FACTOR) * room->took_ms;
+
+	if (!room->guarded || room->collections_wait || (margin == 0 && !is_wanted))
+		return INT64_MAX;
+	if (room->gave_way ? is_urgent : has_grown_much)
+		return 0;
+	if (!room->has_unpinned && !(is_wanted && (grown >= NOISE || room->has_restarted)))
+		return INT64_MAX;
+	return room->collected_ms + (rest_ms > least_ms ? rest_ms : least_ms);
+}
+
+int64_t room_collect_ms(const struct room *room, bool is_wanted)
+{
+	return due_ms(room, is_wanted, room_is_urgent(room, is_wanted));
+}
+
+bool room_is_postponed(const struct room *room, int64_t now_ms)
+{
+	return due_ms(room, false, true) <= now_ms && room_collect_ms(room, false) > now_ms;
+}
+
+void room_note_start(struct room *room)
+{
+	room->has_unpinned = room->has_restarted = room->gave_way = false;
+}
+
+void room_note_end(struct room *room, int64_t began_ms, int64_t now_ms, bool gave_way)
+{
+	room->collected_ms = now_ms;
+	room->took_ms = now_ms - began_ms;
+	room->gave_way = gave_way;
+	room->has_unpinned |= gave_way;
+}
+
+void room_note_size(struct room *room, bool follows_collection)
+{
+	const bool is_collected = follows_collection && !room->gave_way;
+
+	if (is_collected || room->repo_size < room->collected_size)
+		room->collected_size = room->repo_size;
+	if (is_collected || room->inode_bytes < room->collected_inode_bytes)
+		room->collected_inode_bytes = room->inode_bytes;
+}
+
+uint64_t room_needed(uint64_t exceeded)
+{
+	return exceeded > 0 ? exceeded + exceeded / 16 + NOISE : 0;
+}
+
+/* A version that is smaller than the one that was stopped needs that much less. */
+static uint64_t exceeded_by(const struct room_miss *miss, uint64_t size)
+{
+	const uint64_t shrunk = size > 0 ? miss->size - lesser(size, miss->size) : 0;
+
+	return miss->exceeded - lesser(shrunk, miss->exceeded);
+}
+
+enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss)
+{
+	if (!room->guarded && size <= room->repo_size + room->disk_free)
+		return ROOM_FREE;
+	return room_for_pins(room) > (int64_t)room_needed(exceeded_by(miss, size)) ? ROOM_WATCHED
+										   : ROOM_NONE;
+}
+
+void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken)
+{
+	/* Others can have taken the room. A block needs at most twice its size on a disk. */
+	if (size > 0)
+		taken = lesser(taken, 2 * size);
+	miss->exceeded =
+	    lesser(offered, greater(greater(taken, NOISE / 16), 2 * exceeded_by(miss, size)));
+	miss->size = size;
+}

@@ -1,0 +1,102 @@
+/*
+ * The layout of a tracker, private to tracker/ and its tests.
+ *
+ * Each embedded struct, or part, belongs to the module whose header declares its type. For example,
+ * only round.c changes @rounds. tracker.h lists the modules from the lowest to the highest, and a
+ * higher module may read the part of a lower one.
+ *
+ * Only the loop's thread uses the fields, except where noted.
+ */
+#pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "ipfs/subtrees.h"
+#include "tracker/core/keep.h"
+#include "tracker/core/kubo_monitor.h"
+#include "tracker/core/ops.h"
+#include "tracker/core/partial.h"
+#include "tracker/core/results.h"
+#include "tracker/core/runtime.h"
+#include "tracker/queue/attempt.h"
+#include "tracker/queue/command_watch.h"
+#include "tracker/queue/mending.h"
+#include "tracker/queue/queue.h"
+#include "tracker/queue/sources.h"
+#include "tracker/reconcile/frames.h"
+#include "tracker/reconcile/lost_pins.h"
+#include "tracker/reconcile/rescue.h"
+#include "tracker/reconcile/round.h"
+#include "tracker/scrub/disk_check.h"
+#include "tracker/scrub/leftovers.h"
+#include "tracker/scrub/scrub.h"
+#include "tracker/space/admission.h"
+#include "tracker/space/repo_space.h"
+#include "tracker/tracker.h"
+#include "util/pace.h"
+
+struct tracker {
+	/* The options, which never change, so that any thread may read them. */
+	struct tracker_options opt;
+	/* See tracker_set_standing. Any thread may read it. */
+	_Atomic enum standing standing;
+	/* tracker_options.has_chosen is set, or tracker_note_choices has been called. Any thread
+	 * may read it. */
+	atomic_bool has_chosen;
+	/* tracker_close has been called, so no new work starts. */
+	bool closing;
+	/* Protects the fields that other threads read. The header of each part names these
+	 * fields. */
+	pthread_mutex_t lock;
+	/* A scratch buffer into which any part decodes pins on the loop's thread. */
+	struct pin pin;
+	/* What the checks have verified. A part that sees a pin break ends its covers. */
+	struct subtrees subtrees;
+	/* The bytes that all checks have hashed. Any thread may read it. */
+	_Atomic uint64_t checked_bytes;
+	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
+	 * lack blocks. scrub.c sets it, and any thread may read it. */
+	atomic_bool doubts_disk;
+	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
+	 * @lock protects them. */
+	struct tracker_awaited {
+		struct cid cids[TRACKER_AWAITED_MAX];
+		size_t n;
+		int64_t since_ms, until_ms;
+	} awaited;
+
+	struct tracker_runtime runtime;
+	struct tracker_keep keep;
+	struct tracker_ops ops;
+	struct kubo_monitor monitor;
+	struct tracker_partials partials;
+	struct tracker_results results;
+	struct lost_pins lost_pins;
+	struct tracker_rescues rescues;
+	struct tracker_rounds rounds;
+	struct tracker_frames frames;
+	struct repo_space space;
+	struct tracker_rechecks rechecks;
+	struct scrub scrub;
+	struct tracker_sources sources;
+	struct tracker_queue queue;
+	struct tracker_leftovers leftovers;
+	struct tracker_mending mending;
+	struct disk_check disk_check;
+	struct command_watch watch;
+
+	/* The remaining fields belong to tracker.c. */
+	struct pace_timer tick; /* Calls tracker_tick. */
+	/* Requests a round every pin_recover_interval. A round compares the whole pinset with the
+	 * pins that Kubo has. */
+	uv_timer_t recover;
+	/* tracker_set_standing has set @standing at least once. */
+	bool role_known;
+	/* The callback that was passed to tracker_close, and its argument. */
+	void (*closed)(void *arg);
+	void *closed_arg;
+};
+
+/* Does the periodic work of all parts. A timer calls it at each tick; tests call it directly. */
+void tracker_tick(struct tracker *tracker);
