@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/rfc3339.h"

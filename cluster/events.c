@@ -5,6 +5,7 @@
 #include "cluster/events.h"
 
 #include "cluster/context/context.h"
+#include "cluster/damage/verdicts.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/links.h"
 #include "cluster/members/marks.h"
@@ -20,7 +21,6 @@
 #include "cluster/pins/go_peers.h"
 #include "cluster/pins/latest.h"
 #include "cluster/pins/uploads.h"
-#include "cluster/pins/verdicts.h"
 #include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dismissals.h"

@@ -2,6 +2,8 @@
 
 #include "cluster/context/context.h"
 #include "cluster/context/options.h"
+#include "cluster/damage/failed.h"
+#include "cluster/damage/losses.h"
 #include "cluster/import/import.h"
 #include "cluster/members/link_view.h"
 #include "cluster/members/net_problems.h"
@@ -10,8 +12,6 @@
 #include "cluster/members/privacy.h"
 #include "cluster/members/space.h"
 #include "cluster/pins/expiry.h"
-#include "cluster/pins/failed.h"
-#include "cluster/pins/losses.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/replicas/replicas.h"

@@ -1,6 +1,6 @@
 /*
- * Remembers which stamps (types/stamp.h) this peer has used. The number of a stamp claims that its
- * version includes all versions of that actor with lower numbers.
+ * Remembers which stamps (types/versions/stamp.h) this peer has used. The number of a stamp claims
+ * that its version includes all versions of that actor with lower numbers.
  *
  * Invariant: no actor outlives its session (net/host/host.h). Anything on a disk can come from a
  * backup or a clone, and the memory can come from a snapshot of the machine. Another copy of this
@@ -18,7 +18,7 @@
 
 #include <pthread.h>
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 #include "util/err.h"
 
 /* The number of slots in each table. The ID of an actor determines its slot. */

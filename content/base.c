@@ -19,7 +19,7 @@
 #include "content/task.h"
 #include "store/pinset.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 /* A large pending version wakes the publishers once per this many changes. */

@@ -11,7 +11,7 @@
 
 #include "ipfs/kubo_add.h"
 #include "ipfs/kubo_sync.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 
 struct blocking_kubo {
 	/* ---- the caller may set these after blocking_kubo_init ---- */
@@ -81,8 +81,8 @@ int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
 int blocking_kubo_put_block(struct blocking_kubo *kubo, const struct cid *cid, const void *data,
 			    size_t n);
 
-/* Walks the tree @cid against @base, which may be NULL (ipfs/kubo_walk.h). With @patience_ms, Kubo
- * fetches the blocks that it lacks. */
+/* Walks the tree @cid against @base, which may be NULL (ipfs/walk/kubo_walk.h). With @patience_ms,
+ * Kubo fetches the blocks that it lacks. */
 int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
 		       const struct cid *cid, const struct cid *base, int64_t patience_ms);
 

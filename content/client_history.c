@@ -13,7 +13,7 @@
 #include "content/client_call.h"
 #include "content/names.h"
 #include "content/overlay/databases.h"
-#include "types/sqlite.h"
+#include "types/versions/sqlite.h"
 
 #define STORE_MS 5000 /* timeout for storing a version */
 /* The version before an operation is searched among this many of the newest earlier versions. */

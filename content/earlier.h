@@ -10,7 +10,7 @@
  * Another program might want to remove only some of the files. So other programs see the files, and
  * their attempts to remove a file or folder of the version fail with -EROFS.
  *
- * A removal in the mount also ends this peer's records of the version (store/records.h).
+ * A removal in the mount also ends this peer's records of the version (store/versions/records.h).
  *
  * Threads: call the functions from a task.
  */

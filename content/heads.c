@@ -5,10 +5,10 @@
 
 #include "content/internal.h"
 #include "content/names.h"
-#include "store/notes.h"
 #include "store/pinset.h"
+#include "store/versions/notes.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 typedef int (*stamped_each)(void *arg, const struct version_info *info,
 			    struct version_vector *vector);

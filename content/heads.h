@@ -10,7 +10,7 @@
 
 #include <limits.h>
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 struct content;
 

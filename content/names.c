@@ -8,12 +8,12 @@
 
 #include "content/internal.h"
 #include "store/holes.h"
-#include "store/last_versions.h"
 #include "store/pinset.h"
-#include "store/timeline.h"
+#include "store/versions/last_versions.h"
+#include "store/versions/timeline.h"
 #include "types/hash.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/order.h"
 

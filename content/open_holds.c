@@ -7,7 +7,7 @@
 #include "content/content.h"
 #include "content/internal.h"
 #include "content/tree.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -9,9 +9,9 @@
 #include "content/scheduler.h"
 #include "content/task.h"
 #include "content/threads.h"
-#include "store/past.h"
-#include "types/time_name.h"
-#include "types/version_info.h"
+#include "store/versions/past.h"
+#include "types/versions/time_name.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define DUMP_SUFFIX ".json"

@@ -1,5 +1,6 @@
 /*
- * Implements the folder ~versions in files/, which shows all folders as they were (store/past.h):
+ * Implements the folder ~versions in files/, which shows all folders as they were
+ * (store/versions/past.h):
  *
  *   ~versions/            lists the times at which something has changed (NODE_PAST)
  *   ~versions/TIME/       has the folders at that time, which need not be listed (NODE_PAST_STATE)

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "daemon/options.h"
 #include "types/peerid.h"
 #include "util/err.h"

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 
 #define GO_FIND_MAX 5 /* There can be four kinds of CRDT datastore, and one raft store. */
 

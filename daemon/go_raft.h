@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 #include "consensus/raft/raft_node.h"
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "gostore/gostore.h"
 #include "util/err.h"
 

@@ -20,7 +20,7 @@
  */
 #pragma once
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "daemon/go_raft.h"
 #include "daemon/options.h"
 #include "store/store.h"

@@ -10,7 +10,7 @@
 #include "cluster/members/newcomer.h"
 #include "cluster/members/privacy.h"
 #include "consensus/raft/raft_node.h"
-#include "daemon/config_internal.h"
+#include "daemon/config/config_internal.h"
 #include "daemon/init_service.h"
 #include "daemon/kubo_memory.h"
 #include "daemon/lockfile.h"

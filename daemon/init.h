@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "types/invitation.h"
 
 /* The buffer size for a secret that the user enters, including the terminating zero. */

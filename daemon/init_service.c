@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/conf_tables.h"
-#include "daemon/config_internal.h"
+#include "daemon/config/conf_tables.h"
+#include "daemon/config/config_internal.h"
 #include "daemon/secret.h"
 #include "types/invitation.h"
 

@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "util/buf.h"
 #include "util/err.h"
 

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "daemon/lockfile.h"
 #include "ipfs/swarm_key.h"
 #include "util/path.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "daemon/commit.h"
+#include "daemon/config/env.h"
 #include "daemon/daemon.h"
-#include "daemon/env.h"
 #include "daemon/first_start.h"
 #include "daemon/init.h"
 #include "daemon/join.h"

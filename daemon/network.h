@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "consensus/consensus.h"
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "net/gossip/pubsub.h"
 #include "net/host/host.h"
 

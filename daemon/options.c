@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/home.h"
+#include "daemon/config/home.h"
 #include "types/invitation.h"
 #include "util/log.h"
 #include "util/path.h"

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "util/err.h"
 
 /* Tries to listen on the TCP addresses of cluster.listen_multiaddress. Returns 0 if one works or

@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "daemon/bootstrap.h"
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "util/buf.h"
 
 struct brought;

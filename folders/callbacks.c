@@ -23,7 +23,7 @@
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "tracker/tracker.h"
 #include "util/container.h"
 #include "util/mbox.h"

@@ -51,7 +51,7 @@
  * folders state/ (export and import of the pinset) and backups/.
  *
  * To add an interface (another port), write a table like that of http/rest/rest.c, fill its struct
- * http_config in daemon/conf_api.c, and add a line to http_front_new.
+ * http_config in daemon/config/conf_api.c, and add a line to http_front_new.
  */
 #pragma once
 

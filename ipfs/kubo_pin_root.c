@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "ipfs/kubo_chain.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "types/cid_block.h"
 
 struct root_call {

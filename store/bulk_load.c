@@ -14,10 +14,10 @@
 
 #include "store/blocks.h"
 #include "store/bulk_internal.h"
-#include "store/notes.h"
-#include "store/records.h"
 #include "store/sortkey.h"
 #include "store/sums.h"
+#include "store/versions/notes.h"
+#include "store/versions/records.h"
 #include "types/cid.h"
 
 #define LOG_AREA "store"

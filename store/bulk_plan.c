@@ -3,10 +3,10 @@
 
 #include "store/bulk_internal.h"
 #include "store/lost.h"
-#include "store/notes.h"
 #include "store/status.h"
+#include "store/versions/notes.h"
 #include "types/pin_pb.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 struct planner {

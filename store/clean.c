@@ -4,9 +4,9 @@
 
 #include "store/bulk.h"
 #include "store/internal.h"
-#include "store/notes.h"
-#include "store/records.h"
 #include "store/status.h"
+#include "store/versions/notes.h"
+#include "store/versions/records.h"
 
 #define META_RESET "reset_generation"
 #define MARKED_UNPINS_MAX 4096 /* A reset has to stay quick, and to work on a nearly full disk. */

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "store/internal.h"
-#include "store/notes.h"
-#include "store/record_times.h"
+#include "store/versions/notes.h"
+#include "store/versions/record_times.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "store/lost.h"
-#include "store/notes.h"
-#include "store/records.h"
 #include "store/row_check.h"
 #include "store/status.h"
+#include "store/versions/notes.h"
+#include "store/versions/records.h"
 #include "types/name.h"
 #include "types/pin_json.h"
 #include "types/pin_pb.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "store/internal.h"
-#include "store/record_times.h"
+#include "store/versions/record_times.h"
 #include "util/clock.h"
 
 #define META_TIME "running_time"

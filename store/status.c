@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "store/records.h"
 #include "store/rows.h"
+#include "store/versions/records.h"
 
 #define META_LOST "statuses_lost"
 

@@ -1,6 +1,6 @@
 /*
- * The settings of the section datastore.lmdb in service.json. daemon/config.c fills and frees the
- * struct; all other code only reads it, on any thread.
+ * The settings of the section datastore.lmdb in service.json. daemon/config/config.c fills and
+ * frees the struct; all other code only reads it, on any thread.
  */
 #pragma once
 

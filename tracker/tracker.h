@@ -42,7 +42,7 @@
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
  *   hold       a peer holds a copy of each pin that is allocated to it, unless its standing or
- *              its choice says otherwise (types/choice_set.h)
+ *              its choice says otherwise (types/versions/choice_set.h)
  *   keep       this peer keeps a CID while Kubo must still pin it, for any reason (keep.h)
  *   rank       the priority of a pin in the queue
  *   handover   describes a copy of a pin that is allocated to other peers. This peer keeps the
@@ -88,9 +88,9 @@
 #include "store/status.h"
 #include "store/store.h"
 #include "tracker/config.h"
-#include "types/choice_set.h"
 #include "types/peerid.h"
 #include "types/problem.h"
+#include "types/versions/choice_set.h"
 
 /* The longest time that an unpin waits for changes of the pinset that other members have made, but
  * this peer has not received yet. The unpin waits because these changes may pin the CID again. An

@@ -12,7 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "ipfs/subtrees.h"
+#include "ipfs/walk/subtrees.h"
 #include "tracker/core/keep.h"
 #include "tracker/core/kubo_monitor.h"
 #include "tracker/core/ops.h"

@@ -9,14 +9,14 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 
 types_lib = static_library('types',
-  'bloom.c', 'bulletin.c', 'byte_map.c', 'car.c', 'choice_set.c', 'cid.c', 'cid_block.c', 'cid_set.c', 'cid_text.c', 'dag_links.c', 'global_pin_json.c', 'hash.c', 'identity.c', 'invitation.c',
-  'json_scan.c', 'version_vector.c', 'version_vector_codec.c', 'metric.c', 'msgpack.c',
+  'bloom.c', 'bulletin.c', 'byte_map.c', 'car.c', 'versions/choice_set.c', 'cid.c', 'cid_block.c', 'cid_set.c', 'cid_text.c', 'dag_links.c', 'global_pin_json.c', 'hash.c', 'identity.c', 'invitation.c',
+  'json_scan.c', 'versions/version_vector.c', 'versions/version_vector_codec.c', 'metric.c', 'msgpack.c',
   'multiaddr.c', 'multiaddr_value.c', 'name.c', 'pb_wire.c', 'peer_texts.c', 'peerid.c', 'pin.c',
   'pin_field.c', 'pin_heading.c', 'pin_json.c', 'pin_json_canonical.c', 'pin_json_write.c', 'pin_option.c', 'pin_pb.c',
-  'pin_reader.c', 'pin_reader_line.c', 'pin_reader_value.c', 'reach.c', 'rpc_holes.c', 'rpc_types.c', 'sha256_many.c', 'sha256_stream.c', 'sqlite.c', 'stamp.c', 'status.c', 'status_fault.c', 'time_name.c', 'unixfs.c',
+  'pin_reader.c', 'pin_reader_line.c', 'pin_reader_value.c', 'reach.c', 'rpc_holes.c', 'rpc_types.c', 'sha256_many.c', 'sha256_stream.c', 'versions/sqlite.c', 'versions/stamp.c', 'status.c', 'status_fault.c', 'versions/time_name.c', 'unixfs.c',
   'problem.c', 'problem_kinds.c', 'problem_text.c', 'problems/content.c', 'problems/files.c', 'problems/kubo.c',
   'problems/network.c', 'problems/peer.c',
-  'unixfs_cursor.c', 'unixfs_index.c', 'unixfs_names.c', 'unixfs_write.c', 'version_info.c',
+  'unixfs_cursor.c', 'unixfs_index.c', 'unixfs_names.c', 'unixfs_write.c', 'versions/version_info.c',
   link_whole: sha256_lanes, dependencies: [util_dep, sodium, gnutls], c_args: short_call_args,
   include_directories: root_inc)
 types_dep = declare_dependency(link_with: types_lib, include_directories: root_inc,

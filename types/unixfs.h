@@ -62,7 +62,7 @@ int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct 
 /* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
 enum unixfs_extra {
 	/* Records which version of a folder in files/ wrote each entry, so that versions can be
-	 * merged (types/stamp.h). */
+	 * merged (types/versions/stamp.h). */
 	UNIXFS_STAMPS = 0x7066,
 	/*
 	 * The ID (struct stamp) of a version of a folder in files/. Its only purpose is to make the
@@ -84,9 +84,9 @@ struct unixfs_entry {
 	const char *name; /* the name, which may have any bytes and is not zero-terminated */
 	size_t name_len;
 	uint64_t size; /* bytes of the linked block and all blocks below it */
-	/* Which versions of the folder created and changed the entry (types/stamp.h). Callers may
-	 * set this field to pass the stamps along with the link. Decoding leaves it NULL, and
-	 * encoding ignores it. */
+	/* Which versions of the folder created and changed the entry (types/versions/stamp.h).
+	 * Callers may set this field to pass the stamps along with the link. Decoding leaves it
+	 * NULL, and encoding ignores it. */
 	const struct entry_stamps *stamps;
 };
 

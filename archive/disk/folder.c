@@ -10,7 +10,7 @@
 #include "archive/disk/io.h"
 #include "archive/disk/place.h"
 #include "types/hash.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 #include "util/array.h"
 #include "util/container.h"
 

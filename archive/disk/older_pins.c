@@ -5,7 +5,7 @@
 
 #include "archive/disk/block_table.h"
 #include "types/cid_block.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 /* The restored snapshot has this number, and the older ones count up from it. */
 #define RESTORED 0

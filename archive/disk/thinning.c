@@ -10,7 +10,7 @@
 #include "archive/disk/proof.h"
 #include "archive/disk/snapshot.h"
 #include "archive/disk/tickets.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define LOG_AREA "archive"
 #include "util/log.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "archive/disk/io.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define LOG_AREA "archive"
 #include "util/log.h"

@@ -9,8 +9,8 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/pinning.h"
 #include "content/content.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "util/clock.h"
 
 #define DAY_S ((int64_t)24 * 3600)

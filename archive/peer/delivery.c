@@ -15,7 +15,7 @@
 #include "tracker/tracker.h"
 #include "types/cid_set.h"
 #include "types/hash.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/disk_space.h"
 
 #define BATCH_LINE_BYTES (512u << 10) /* limits the size of one change of the pinset */

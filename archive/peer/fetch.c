@@ -5,7 +5,7 @@
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
 #include "ipfs/kubo_disk.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "tracker/tracker.h"
 #include "types/cid_set.h"
 #include "util/clock.h"

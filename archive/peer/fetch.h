@@ -1,6 +1,7 @@
 /*
- * Copies content from Kubo into a save, with several walks at a time (ipfs/kubo_walk.h). They run
- * on a loop of the worker, which hashes the packs while libuv's pool reads and hashes the blocks.
+ * Copies content from Kubo into a save, with several walks at a time (ipfs/walk/kubo_walk.h). They
+ * run on a loop of the worker, which hashes the packs while libuv's pool reads and hashes the
+ * blocks.
  */
 #pragma once
 

@@ -11,7 +11,7 @@
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
 #include "store/pinset.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/quote.h"
 
 #define ADVICE_MAX 400

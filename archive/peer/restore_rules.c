@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "content/names.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/quote.h"
 #include "util/rfc3339.h"
 

@@ -9,7 +9,7 @@
 
 #include "types/name.h"
 #include "types/pin.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 /* An earlier version stays for at least this long, so that its holders can get it. */
 #define RESTORE_VERSION_MIN_S 600

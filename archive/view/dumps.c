@@ -7,7 +7,7 @@
 
 #include "archive/disk/dump.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/array.h"
 #include "util/varint.h"
 

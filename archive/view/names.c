@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "content/names.h"
-#include "store/history.h"
+#include "store/versions/history.h"
 #include "types/name.h"
 
 #define SUFFIX_MAX 9 /* what name_add_suffix appends */

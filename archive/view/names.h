@@ -1,6 +1,6 @@
 /*
- * The entries of files/ and by-cid/ in a snapshot. store/history.h decides which pins of a name
- * appear, and which of them has no suffix. Unlike a peer, a view has no own edits to prefer.
+ * The entries of files/ and by-cid/ in a snapshot. store/versions/history.h decides which pins of a
+ * name appear, and which of them has no suffix. Unlike a peer, a view has no own edits to prefer.
  *
  * The rules of view.h apply. A function that finds no pin returns -ENOENT without a message.
  */

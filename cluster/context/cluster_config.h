@@ -3,8 +3,8 @@
  * allocator, monitor and informers. The fields are named after their keys, which the manual in
  * docs/man/ explains. Times are in milliseconds.
  *
- * daemon/config.c fills and frees these structs. They do not change while the peer runs, so any
- * thread may read them.
+ * daemon/config/config.c fills and frees these structs. They do not change while the peer runs, so
+ * any thread may read them.
  *
  * Source: ipfs-cluster 1.1.6 cluster_config.go and the config.go of each component.
  */

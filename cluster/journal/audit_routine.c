@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "types/pin_json.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 /* A text in JSON has no unescaped quotes, and metadata has only texts as values. So only the line's
  * own members match these strings. */

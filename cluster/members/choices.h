@@ -1,6 +1,6 @@
 /*
- * Keeps the choices (types/choice_set.h) of this peer and of the other members. no_copies.h derives
- * from them who holds a pin.
+ * Keeps the choices (types/versions/choice_set.h) of this peer and of the other members.
+ * no_copies.h derives from them who holds a pin.
  *
  * The choices are in files of the data folder, outside the pinset, so no import or rewind changes
  * them. They are known from cluster_new on, also on an offline peer.
@@ -17,8 +17,8 @@
 
 #include <stdbool.h>
 
-#include "types/choice_set.h"
 #include "types/peerid.h"
+#include "types/versions/choice_set.h"
 #include "util/err.h"
 
 struct cluster;

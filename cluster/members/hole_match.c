@@ -8,7 +8,7 @@
 #include "cluster/members/own_supply.h"
 #include "cluster/members/supply.h"
 #include "cluster/members/survey.h"
-#include "ipfs/walk.h"
+#include "ipfs/walk/walk.h"
 #include "store/holes.h"
 #include "store/status.h"
 #include "tracker/tracker.h"

@@ -22,8 +22,8 @@
 
 #include <stdbool.h>
 
-#include "types/choice_set.h"
 #include "types/peerid.h"
+#include "types/versions/choice_set.h"
 
 struct cluster;
 struct pin;

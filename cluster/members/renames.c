@@ -8,8 +8,8 @@
 #include "cluster/context/context.h"
 #include "cluster/context/state_file.h"
 #include "cluster/members/choices.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "tracker/tracker.h"
 #include "types/hash.h"
 

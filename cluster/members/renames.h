@@ -3,11 +3,12 @@
  * a new name, that name inherits the choice of the folder's previous name, unless it has a choice
  * of its own. The previous name keeps its choice, which covers the earlier versions.
  *
- * The module remembers *namings*: that the folder with some founder (types/version_vector.h) got a
- * name at some stamp. It begins with the present versions of the names that have a choice. A
- * version with a known founder and a new, later stamp of its name is a rename. Each naming counts
- * once, so a user can end the inherited choice. The namings are saved in the data folder, since all
- * versions with the previous name can expire while this peer is off.
+ * The module remembers *namings*: that the folder with some founder
+ * (types/versions/version_vector.h) got a name at some stamp. It begins with the present versions
+ * of the names that have a choice. A version with a known founder and a new, later stamp of its
+ * name is a rename. Each naming counts once, so a user can end the inherited choice. The namings
+ * are saved in the data folder, since all versions with the previous name can expire while this
+ * peer is off.
  *
  * Invariant: an inherited choice is durable before its naming is. After a crash, the tracker passes
  * all pins to renames_note again, which repeats the inheritance.
@@ -16,7 +17,7 @@
  */
 #pragma once
 
-#include "types/choice_set.h"
+#include "types/versions/choice_set.h"
 
 struct cluster;
 

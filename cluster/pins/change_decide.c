@@ -13,7 +13,7 @@
 #include "store/pinset.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 static int note_change(struct cluster_change *change, const struct pin *before,

@@ -22,7 +22,7 @@
 #include "store/pinset.h"
 #include "store/running_time.h"
 #include "types/hash.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/pace.h"
 #include "util/path.h"

@@ -6,7 +6,7 @@
 #include "cluster/context/context.h"
 #include "cluster/context/log_events.h"
 #include "cluster/context/request.h"
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -1,7 +1,7 @@
 /*
  * Garbage collections on request. If the request comes from this machine, it first ends the records
- * (store/records.h) of all versions that the pinset no longer allocates to this peer, and waits
- * until Kubo has unpinned them. No other collection ends a record.
+ * (store/versions/records.h) of all versions that the pinset no longer allocates to this peer, and
+ * waits until Kubo has unpinned them. No other collection ends a record.
  *
  * Private to cluster/. The functions run on the loop's thread. The cluster owns the module's state.
  */

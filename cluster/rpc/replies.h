@@ -9,8 +9,8 @@
 
 #include "cluster/members/copy_rule.h"
 #include "cluster/rpc/query.h"
-#include "types/choice_set.h"
 #include "types/rpc_types.h"
+#include "types/versions/choice_set.h"
 
 #define REPLIES_MAX (UINT32_C(1) << 24) /* Maximum number of rows, which take half a GiB. */
 

@@ -16,7 +16,7 @@
 #include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
 #include "types/rpc_types.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/json_write.h"
 #include "util/rfc3339.h"
 #include "util/utf8.h"

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/damage/bulletins.h"
+#include "cluster/damage/verdicts.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/hole_match.h"
@@ -14,9 +16,7 @@
 #include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
 #include "cluster/members/own_supply.h"
-#include "cluster/pins/bulletins.h"
 #include "cluster/pins/pin_status.h"
-#include "cluster/pins/verdicts.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/safety/complete.h"
 #include "store/status.h"

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "store/pinset.h"
-#include "types/choice_set.h"
+#include "types/versions/choice_set.h"
 
 struct cluster;
 

@@ -24,7 +24,7 @@
 #include "content/overlay/version.h"
 #include "types/byte_map.h"
 #include "types/cid_set.h"
-#include "types/stamp.h"
+#include "types/versions/stamp.h"
 #include "util/bump.h"
 
 /* The maximum number of bytes that one build allocates from its arena. */

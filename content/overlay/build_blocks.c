@@ -7,8 +7,8 @@
 #include "types/cid_block.h"
 #include "types/hash.h"
 #include "types/sha256_many.h"
-#include "types/sqlite.h"
 #include "types/unixfs_names.h"
+#include "types/versions/sqlite.h"
 
 /* ---- links ---- */
 

@@ -20,7 +20,7 @@
 
 #include "content/overlay/map.h"
 #include "types/cid.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 #include "util/buf.h"
 
 /* The inode number of files/ itself, which has entries but no ITEM_INODE. */

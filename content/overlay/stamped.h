@@ -1,9 +1,9 @@
 /*
- * Reads folders with the stamps of their entries (types/stamp.h), and finds where two folders
- * differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work grows with
- * the differences. Each reading of a folder's block counts towards the limit of repeated work
- * (build.h), at which the functions fail with -E2BIG. A *stamp* identifies the version that wrote
- * or changed an entry.
+ * Reads folders with the stamps of their entries (types/versions/stamp.h), and finds where two
+ * folders differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work
+ * grows with the differences. Each reading of a folder's block counts towards the limit of repeated
+ * work (build.h), at which the functions fail with -E2BIG. A *stamp* identifies the version that
+ * wrote or changed an entry.
  *
  * A *unit* is a file with any name X, and the files X-wal, X-shm and X-journal beside it. The name
  * X is the *stem* of the unit. If their content is a database (databases.h), the files are merged
@@ -183,8 +183,8 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 
 /*
  * Completes a new version with the content @root. @vector describes the new version
- * (types/version_vector.h). The caller has filled it with the pin's name, and with the versions
- * that the new version includes. The function:
+ * (types/versions/version_vector.h). The caller has filled it with the pin's name, and with the
+ * versions that the new version includes. The function:
  *
  *   1. adds @stamping->stamp to @vector;
  *   2. removes the conflict copies that no longer exist from @vector->conflicts, and cuts that

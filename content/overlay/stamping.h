@@ -1,6 +1,7 @@
 /*
  * Stamps the versions of a folder, and merges concurrent versions. Each entry of a folder has the
- * stamps of the versions that wrote the entry (types/stamp.h). docs/dev/merging.md has the rules.
+ * stamps of the versions that wrote the entry (types/versions/stamp.h). docs/dev/merging.md has the
+ * rules.
  *
  * The functions read and write blocks only through a struct build (build.h). The caller sets its
  * size limits (build.limits), its callbacks (build.io) and its memory budget (build.memory.left),
@@ -27,7 +28,7 @@
 #pragma once
 
 #include "content/overlay/build.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* The identity of a new version, and the build that writes its blocks. */
 struct stamping {

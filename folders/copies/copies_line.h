@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "types/choice_set.h"
 #include "types/name.h"
+#include "types/versions/choice_set.h"
 #include "util/buf.h"
 #include "util/err.h"
 

@@ -12,8 +12,8 @@
 #include "folders/copies/copies_line.h"
 #include "folders/internal.h"
 #include "folders/listed.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "tracker/tracker.h"
 
 #define REPORTED_MAX 20 /* Further folders are reported when these have a holder. */

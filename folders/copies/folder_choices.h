@@ -10,8 +10,8 @@
  */
 #pragma once
 
-#include "types/choice_set.h"
 #include "types/cid.h"
+#include "types/versions/choice_set.h"
 #include "util/err.h"
 
 struct cluster_request;

@@ -16,7 +16,7 @@
 #include "folders/internal.h"
 #include "folders/joining/own_pins.h"
 #include "folders/versions/supersede.h"
-#include "store/history.h"
+#include "store/versions/history.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/rfc3339.h"

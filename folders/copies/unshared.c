@@ -15,9 +15,9 @@
 #include "cluster/pins/change.h"
 #include "folders/internal.h"
 #include "folders/waits.h"
-#include "store/notes.h"
+#include "store/versions/notes.h"
 #include "tracker/tracker.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 

@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* One version of a folder. */
 struct restore_version {

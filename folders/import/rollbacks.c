@@ -5,7 +5,7 @@
 
 #include "folders/import/state.h"
 #include "store/pinset.h"
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "types/pin_pb.h"
 
 #define LOG_AREA "cluster"

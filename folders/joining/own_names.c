@@ -11,7 +11,7 @@
 #include "folders/joining/own_pins.h"
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/quote.h"

@@ -7,8 +7,8 @@
 
 #include "cluster/context/context.h"
 #include "types/pin_pb.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/order.h"
 #include "util/utf8.h"
 

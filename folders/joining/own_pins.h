@@ -87,8 +87,9 @@ int own_pins_find_name(const struct store_txn *txn, const char *shown, uint64_t 
 /* Writes the name under which files/ shows @pin. */
 void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1]);
 
-/* Renames @pin to @shown, also in the version metadata that merges use (types/version_vector.h), as
- * if the pin had always had that name. Returns 0 or a negative errno. */
+/* Renames @pin to @shown, also in the version metadata that merges use
+ * (types/versions/version_vector.h), as if the pin had always had that name. Returns 0 or a
+ * negative errno. */
 int own_pins_rename(struct pin *pin, const char *shown);
 
 /* ---- pure functions ---- */

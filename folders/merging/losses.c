@@ -6,7 +6,7 @@
 #include "cluster/pins/responsible.h"
 #include "folders/internal.h"
 #include "store/holes.h"
-#include "store/last_versions.h"
+#include "store/versions/last_versions.h"
 #include "types/hash.h"
 #include "util/array.h"
 #include "util/clock.h"

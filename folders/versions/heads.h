@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* The input and the result of heads_find for one present stamped pin. */
 struct head {

@@ -17,8 +17,8 @@
 #include "folders/versions/supersede.h"
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "util/container.h"
 #include "util/rfc3339.h"
 

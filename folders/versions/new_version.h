@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "cluster/context/request.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 struct folders;
 

@@ -9,7 +9,7 @@
 #include "cluster/pins/pinning.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/order.h"

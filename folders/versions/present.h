@@ -16,8 +16,8 @@
 #include <stdint.h>
 
 #include "store/store.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/buf.h"
 
 /* A pin that is not a version is indexed too if it has the same name as a version. At most this

@@ -2,7 +2,7 @@
  * Decides when earlier versions have to make room at once. That is so while present data *waits for
  * room*: a user's write, or a present version that this peer has to hold. The history then yields
  * in steps, each of which is followed by unpins and a garbage collection:
- *   1. All brief versions end (store/timeline.h has the tiers).
+ *   1. All brief versions end (store/versions/timeline.h has the tiers).
  *   2. If the data still waits when Kubo has come to rest, the older half of the hourly versions
  *      ends. That is repeated until none are left.
  *

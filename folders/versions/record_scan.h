@@ -1,6 +1,6 @@
 /*
- * What one pass of sweep.c finds in this peer's records (store/records.h), and the changes that it
- * makes to them.
+ * What one pass of sweep.c finds in this peer's records (store/versions/records.h), and the changes
+ * that it makes to them.
  *
  * Private to folders/. The caller owns the struct, which one thread at a time may use. Start with a
  * zeroed struct.
@@ -8,7 +8,7 @@
 #pragma once
 
 #include "folders/versions/vanished.h"
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 
 /* A closed record. */
 struct scanned_record {

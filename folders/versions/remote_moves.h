@@ -1,9 +1,9 @@
 /*
  * Finds out whether moved files have arrived in the folders that only other members hold. Until a
  * holder of such a folder has confirmed its present version, the move is awaited
- * (store/last_versions.h): the holder can be off for longer than the version from which the files
- * came stays in the pinset. A peer that none of the holders trusts would never get an answer, so
- * their refusal ends the wait too.
+ * (store/versions/last_versions.h): the holder can be off for longer than the version from which
+ * the files came stays in the pinset. A peer that none of the holders trusts would never get an
+ * answer, so their refusal ends the wait too.
  *
  * Private to folders/. The functions run on the loop's thread. The caller owns the struct, which
  * starts zeroed, and frees remote_moves.list after the cluster has closed.

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "folders/versions/retention.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "types/name.h"
 #include "util/array.h"
 #include "util/clock.h"

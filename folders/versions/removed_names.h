@@ -16,7 +16,7 @@
 
 #include "cluster/safety/dismissals.h"
 #include "store/store.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 /* The recent removals that one scan has found among the earlier versions: the pins that are
  * retained for a while after their name was replaced or removed. Start with a zeroed struct. */

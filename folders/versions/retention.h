@@ -42,10 +42,10 @@
  *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
  *      and no unstored changes need it.
  *
- * Eviction takes the brief versions first (store/timeline.h), and then the oldest. A version with a
- * period of an hour is brief. retention_plan evicts no other version while a brief one takes space
- * here, even one that is evicted already, unless present data waits for room (pressure.h). On a
- * peer that keeps records, it never evicts a daily version.
+ * Eviction takes the brief versions first (store/versions/timeline.h), and then the oldest. A
+ * version with a period of an hour is brief. retention_plan evicts no other version while a brief
+ * one takes space here, even one that is evicted already, unless present data waits for room
+ * (pressure.h). On a peer that keeps records, it never evicts a daily version.
  *
  * Rules 3 and 5 make a member wait for the other members, but these may have left for good. So the
  * wait is limited to 30 days, or to a day if the version's period is an hour. The wait begins when
@@ -60,9 +60,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 #include "types/pin.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define RETENTION_HOUR_S ((int64_t)3600)
 #define RETENTION_DAY_S (24 * RETENTION_HOUR_S)

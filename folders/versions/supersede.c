@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cluster/pins/change.h"
-#include "store/history.h"
 #include "store/pinset.h"
+#include "store/versions/history.h"
 #include "util/container.h"
 
 /* ---- reading pins ---- */

@@ -11,7 +11,7 @@
 
 #include "cluster/context/request.h"
 #include "folders/versions/retention.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* A request stops superseding pins when it has reached this number of pins, or this total size of
  * their version vectors in bytes. If a pin is left out although a newer version includes all of its

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "folders/versions/removed_names.h"
-#include "store/history.h"
-#include "types/time_name.h"
+#include "store/versions/history.h"
+#include "types/versions/time_name.h"
 #include "util/array.h"
 #include "util/clock.h"
 

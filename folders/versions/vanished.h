@@ -13,7 +13,7 @@
 #pragma once
 
 #include "cluster/safety/dismissals.h"
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 #include "types/problem.h"
 
 struct vanished {

@@ -16,7 +16,7 @@
 #include "cluster/pins/pin_status.h"
 #include "cluster/replicas/replicas.h"
 #include "fs/ops/views.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/json_write.h"
 

@@ -5,8 +5,8 @@
 
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
+#include "cluster/damage/damaged.h"
 #include "cluster/members/members_json.h"
-#include "cluster/pins/damaged.h"
 #include "fs/ops/views.h"
 #include "store/checks.h"
 

@@ -5,14 +5,14 @@
 #include <unistd.h>
 
 #include "cluster/context/options.h"
+#include "cluster/damage/damaged.h"
 #include "cluster/members/members_json.h"
-#include "cluster/pins/damaged.h"
 #include "cluster/safety/complete.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "types/cid_text.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 

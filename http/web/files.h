@@ -12,7 +12,7 @@
 #pragma once
 
 #include "http/web/job.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define FILES_NAMES_MAX 1000      /* maximum number of file names in a request body */
 #define FILES_VERSIONS_MAX 1000   /* limit of earlier versions that are searched for a path */

@@ -10,7 +10,7 @@
 #include "store/pinset.h"
 #include "types/byte_map.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define REMOVED_NAMES_MAX 1000

@@ -24,7 +24,7 @@
 #include "types/cid_set.h"
 #include "types/json_scan.h"
 #include "types/name.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"

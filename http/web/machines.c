@@ -21,7 +21,7 @@
 #include "store/pinset.h"
 #include "types/cid_set.h"
 #include "types/rpc_types.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define NAMES_MAX 3

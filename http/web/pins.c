@@ -19,7 +19,7 @@
 #include "http/web/job.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/json_write.h"

@@ -8,7 +8,7 @@
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 #include "types/name.h"
 #include "types/status_fault.h"
 

@@ -10,9 +10,9 @@
 #include "cluster/import/import.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
-#include "store/past.h"
+#include "store/versions/past.h"
 #include "types/name.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define PIECE_BYTES 65536
 

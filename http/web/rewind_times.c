@@ -12,8 +12,8 @@
 #include "cluster/context/options.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
-#include "store/past.h"
-#include "types/time_name.h"
+#include "store/versions/past.h"
+#include "types/versions/time_name.h"
 #include "util/order.h"
 
 #define PAUSE_MS 500  /* A pause of this length separates two steps. */

@@ -8,7 +8,7 @@
 #include "ipfs/kubo_add.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_sync.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "util/container.h"
 #include "util/list.h"
 #include "util/varint.h"

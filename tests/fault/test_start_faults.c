@@ -16,8 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/config.h"
-#include "daemon/config_internal.h"
+#include "daemon/config/config.h"
+#include "daemon/config/config_internal.h"
 #include "store/bulk.h"
 #include "store/status.h"
 #include "tests/fault/faults.h"

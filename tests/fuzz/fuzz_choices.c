@@ -2,8 +2,8 @@
  * and decodes to the same. */
 #include <stdlib.h>
 
-#include "types/choice_set.h"
 #include "types/metric.h"
+#include "types/versions/choice_set.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "ipfs/kubo_call.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "tests/fakes/requests_fake.h"
 #include "types/hash.h"
 

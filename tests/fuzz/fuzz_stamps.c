@@ -2,7 +2,7 @@
  * again from its encoding. */
 #include <stdlib.h>
 
-#include "types/stamp.h"
+#include "types/versions/stamp.h"
 
 #define LINKS_MAX 2048 /* further ones are not read */
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 #include "util/rfc3339.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);

@@ -12,7 +12,7 @@
 
 #include "folders/versions/retention.h"
 #include "types/pin_pb.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/rfc3339.h"
 
 #define ENTRIES_MAX 64

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 
 #define SEPARATOR "\n--\n"
 #define FEW_ACTORS 6 /* The restore forgets beyond this limit. */

@@ -43,10 +43,11 @@ cluster/context: cluster/journal
 cluster/members: cluster/context
 cluster/safety: cluster/context cluster/journal cluster/members
 cluster/pins: cluster/context cluster/members cluster/safety
+cluster/damage: cluster/context cluster/members
 cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety
-cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety
-cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/safety
-cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety
+cluster/rpc: cluster/context cluster/damage cluster/members cluster/pins cluster/safety
+cluster/replicas: cluster/context cluster/damage cluster/members cluster/pins cluster/rpc cluster/safety
+cluster: cluster/context cluster/damage cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety
 consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:
@@ -79,6 +80,7 @@ cluster/context/cluster_config.h
 cluster/context/log_events.h
 cluster/context/options.h
 cluster/context/request.h
+cluster/damage/damaged.h
 cluster/import/batch.h
 cluster/import/import.h
 cluster/journal/journal.h
@@ -95,7 +97,6 @@ cluster/members/seen.h
 cluster/members/space.h
 cluster/pins/added.h
 cluster/pins/change.h
-cluster/pins/damaged.h
 cluster/pins/pin_status.h
 cluster/pins/uploads.h
 cluster/replicas/balance.h

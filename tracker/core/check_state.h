@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "tracker/core/results.h"
 #include "tracker/core/verified.h"
 
@@ -51,7 +51,7 @@ struct copy_check {
 	struct tracker *tracker;
 	struct sync_waiter sync;
 	unsigned n_walks;
-	uint64_t cover, epoch; /* see ipfs/subtrees.h */
+	uint64_t cover, epoch; /* see ipfs/walk/subtrees.h */
 	bool has_used_entries;
 	bool has_ended_well; /* The last walk has reached its end, and has healed nothing. */
 	bool is_cancelled;

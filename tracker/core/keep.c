@@ -7,7 +7,7 @@
 #include "store/lost.h"
 #include "tracker/tracker_internal.h"
 #include "types/hash.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/order.h"
 

@@ -13,9 +13,9 @@
  */
 #pragma once
 
-#include "store/notes.h"
 #include "store/parts.h"
-#include "store/records.h"
+#include "store/versions/notes.h"
+#include "store/versions/records.h"
 #include "tracker/core/pin_state.h"
 
 enum keep_reason {
@@ -26,8 +26,8 @@ enum keep_reason {
 	/* The pin is for other peers, and this peer knows of no copy here. If Kubo pins the CID all
 	 * the same, that is to become a handover copy. */
 	KEEP_POSSIBLE_COPY = 1 << 3,
-	KEEP_LAST_VERSION = 1 << 4, /* see store/history.h */
-	KEEP_RECORD = 1 << 5,       /* see store/records.h */
+	KEEP_LAST_VERSION = 1 << 4, /* see store/versions/history.h */
+	KEEP_RECORD = 1 << 5,       /* see store/versions/records.h */
 	KEEP_UNREADABLE = 1 << 6,   /* The store cannot tell. */
 	KEEP_PART = 1 << 7,         /* It is the guard of a part of a CAR file (store/parts.h). */
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "ipfs/kubo_damage.h"
-#include "store/history.h"
+#include "store/versions/history.h"
 #include "tracker/tracker_internal.h"
 #include "util/clock.h"
 #include "util/quote.h"

@@ -14,7 +14,7 @@
 
 #include <stdatomic.h>
 
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "store/holes.h"
 #include "tracker/tracker.h"
 

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "tracker/tracker_internal.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 /* ---- states and transitions ---- */

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "store/last_versions.h"
-#include "store/records.h"
+#include "store/versions/last_versions.h"
+#include "store/versions/records.h"
 #include "tracker/tracker_internal.h"
 #include "util/clock.h"
 

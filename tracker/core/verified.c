@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/history.h"
+#include "store/versions/history.h"
 #include "tracker/tracker_internal.h"
 #include "util/clock.h"
 

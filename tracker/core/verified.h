@@ -1,7 +1,7 @@
 /*
  * Decides from the store which copies count without a check, and which copy can be the base of a
- * walk (ipfs/walk.h). Kubo's pin alone does not prove that a copy is whole, so store/checks.h has a
- * record for each copy that was checked, or is in doubt.
+ * walk (ipfs/walk/walk.h). Kubo's pin alone does not prove that a copy is whole, so store/checks.h
+ * has a record for each copy that was checked, or is in doubt.
  *
  *   - A version of files/ counts only if it has a record that is not in doubt.
  *   - An ordinary pin also counts without a record, unless a crash may have interrupted its fetch,
@@ -18,7 +18,7 @@
 #pragma once
 
 #include "store/checks.h"
-#include "store/notes.h"
+#include "store/versions/notes.h"
 #include "tracker/core/partial.h"
 #include "tracker/core/pin_state.h"
 

@@ -7,8 +7,8 @@
  *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, it skips to step 4.
  *   2. It connects Kubo to the pin's origins, the IPFS nodes that the pin lists as sources.
  *   3. An ordinary pin without a base is left to pin/add, unless it is known to have holes. For any
- *      other pin, a walk fetches the blocks that the base lacks (ipfs/kubo_walk.h), and then Kubo
- *      pins the root.
+ *      other pin, a walk fetches the blocks that the base lacks (ipfs/walk/kubo_walk.h), and then
+ *      Kubo pins the root.
  *   4. The copy is checked (copy_check.h) if a walk has fetched it, or if Kubo's pin proves nothing
  *      (verified.h).
  *   5. results.c commits the result.

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "store/history.h"
+#include "store/versions/history.h"
 
 void backlogs_init(struct backlogs *backlogs)
 {

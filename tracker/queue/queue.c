@@ -9,7 +9,7 @@
 #include "store/hearsay.h"
 #include "tracker/tracker_internal.h"
 #include "types/hash.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"

@@ -1,5 +1,5 @@
 /*
- * Replaces Kubo's pin of each partial copy by a frame (ipfs/kubo_frame.h), so that collections
+ * Replaces Kubo's pin of each partial copy by a frame (ipfs/walk/kubo_frame.h), so that collections
  * work. A *pass* visits the copies one at a time:
  *   1. It builds the frame, and stores its CID, so that a crash leaves no unknown pin.
  *   2. It pins the frame, syncs Kubo's disk, and reads the frame back.
@@ -17,7 +17,7 @@
  */
 #pragma once
 
-#include "ipfs/kubo_frame.h"
+#include "ipfs/walk/kubo_frame.h"
 #include "tracker/core/partial.h"
 #include "tracker/core/results.h"
 

@@ -1,8 +1,8 @@
 /*
  * Checks one copy, and heals it: syncs Kubo's disk, and then hashes the blocks that neither the
- * memory of verified subtrees nor the base has (ipfs/kubo_walk.h). If blocks had to be fetched, it
- * syncs and hashes these again. So a check that succeeds has read each of its blocks back from the
- * disk. Attempts to pin and scrubs both use it.
+ * memory of verified subtrees nor the base has (ipfs/walk/kubo_walk.h). If blocks had to be
+ * fetched, it syncs and hashes these again. So a check that succeeds has read each of its blocks
+ * back from the disk. Attempts to pin and scrubs both use it.
  *
  * If the copy has a frame, and a hole is filled, the check pins the root and begins again.
  *

@@ -10,10 +10,10 @@
  * the scrub began, the scrub waits for its result.
  *
  * A copy is done once it was checked after the start of the scrub. A scrub empties the memory of
- * verified subtrees (ipfs/subtrees.h), and then skips all that is in it. So it reads each block
- * once, in any order of the copies. After the clock was set back, earlier checks can have later
- * times. So a scrub first backdates those to before its start. The same happens to a running check
- * when its result is stored (check_time in store/checks.h).
+ * verified subtrees (ipfs/walk/subtrees.h), and then skips all that is in it. So it reads each
+ * block once, in any order of the copies. After the clock was set back, earlier checks can have
+ * later times. So a scrub first backdates those to before its start. The same happens to a running
+ * check when its result is stored (check_time in store/checks.h).
  *
  * A copy whose check fails without evidence of damage still counts. The scrub goes on, reports a
  * problem, and does not count as complete.

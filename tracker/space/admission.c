@@ -4,7 +4,7 @@
 
 #include "tracker/tracker_internal.h"
 #include "types/hash.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/disk_space.h"
 

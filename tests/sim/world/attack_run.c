@@ -14,8 +14,8 @@
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
 #include "types/pin_json.h"
-#include "types/time_name.h"
-#include "types/version_info.h"
+#include "types/versions/time_name.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 

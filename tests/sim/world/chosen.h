@@ -9,7 +9,7 @@
 #pragma once
 
 #include "tests/sim/world/files.h"
-#include "types/choice_set.h"
+#include "types/versions/choice_set.h"
 
 /* The user is about to write @choice for @name, or has done so successfully. */
 void chosen_attempt(const struct machine *machine, const char *name, enum choice choice);

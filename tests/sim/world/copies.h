@@ -4,7 +4,7 @@
  * the disk. The exception is a block that the run has damaged on purpose (node_spoil), until a
  * scrub that began later has ended.
  *
- * A subtree that a check skips for its entry (ipfs/subtrees.h) must be intact in the same way.
+ * A subtree that a check skips for its entry (ipfs/walk/subtrees.h) must be intact in the same way.
  *
  * The rule is checked whenever a pin becomes `pinned`, and by each function here that gets a
  * machine. A violation ends the run. Only the director calls the functions.

@@ -5,7 +5,7 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define FILM "trip/film.mp4"
 #define MOVED_FILM "work/film.mp4"

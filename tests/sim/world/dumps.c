@@ -7,8 +7,8 @@
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/places.h"
 #include "types/pin_json.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 
 struct head {
 	struct top top;

@@ -12,9 +12,9 @@
 
 #include "consensus/consensus.h"
 #include "tests/sim/world/system/machine.h"
-#include "types/choice_set.h"
 #include "types/cid.h"
 #include "types/problem.h"
+#include "types/versions/choice_set.h"
 #include "util/buf.h"
 
 #define NAME_BYTES 200 /* the size of a name or a path, with its zero */
@@ -107,7 +107,7 @@ int files_list_past(struct machine *machine, const char *time, struct buf *ret);
  */
 bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name);
 
-/* Returns whether the machine has a record of the version @cid (store/records.h). */
+/* Returns whether the machine has a record of the version @cid (store/versions/records.h). */
 bool files_has_record(struct machine *machine, const struct cid *cid);
 
 /* As the argument @seen of files_write: the user has not read the file. */

@@ -4,7 +4,7 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/system/network.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 static void edit_after_each_start(struct machine *machine, int starts)
 {

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/damage/verdicts.h"
 #include "cluster/pins/change.h"
-#include "cluster/pins/verdicts.h"
 #include "daemon/daemon_internal.h"
 #include "store/holes.h"
 #include "tests/sim/world/peer.h"

@@ -14,8 +14,8 @@
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/network.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 
 #define WORKING_HOURS 10
 #define ROUNDS_AN_HOUR 5

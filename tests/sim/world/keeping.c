@@ -12,8 +12,8 @@
 #include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "tests/sim/world/tally.h"
-#include "types/time_name.h"
-#include "types/version_info.h"
+#include "types/versions/time_name.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define PROMISED_TIME (7 * DAY)

@@ -10,7 +10,7 @@
 
 #include "tests/sim/world/files.h"
 #include "types/pin.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 /* Applies the rule to @holder from now on. Its clock must stay right, and its power on. */
 void keeping_watch(const struct machine *holder);

@@ -6,7 +6,7 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define LARGE_BYTES 300000 /* about the size of the file of a large write */
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "daemon/daemon_internal.h"
-#include "store/notes.h"
+#include "store/versions/notes.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"

@@ -9,7 +9,7 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define MOVE_TIME MINUTE /* This is less than the interval of the periodic passes. */
 

@@ -20,7 +20,7 @@
 #include "tests/sim/world/system/descriptors.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 #include "util/memory_limit.h"
 
 #define PORT 9096

@@ -1,6 +1,6 @@
 #include "tests/sim/world/record_ages.h"
 
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/story.h"

@@ -1,6 +1,7 @@
 /*
- * Rule 12 of the judge: no date and no restart shortens a record (store/records.h). In true time,
- * it stays for an hour after it was last open, and for a week if it was open for two hours.
+ * Rule 12 of the judge: no date and no restart shortens a record (store/versions/records.h). In
+ * true time, it stays for an hour after it was last open, and for a week if it was open for two
+ * hours.
  */
 #pragma once
 

@@ -1,8 +1,8 @@
 #include "archive/peer/restore_rules.h"
 
 #include "tests/lib/unit.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/rfc3339.h"
 
 #define DAY_S ((int64_t)86400)

@@ -10,8 +10,8 @@
 #include "content/names.h"
 #include "tests/unit/archive/view_fixture.h"
 #include "types/pin_json.h"
-#include "types/version_info.h"
-#include "types/version_vector.h"
+#include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/clock.h"
 
 #define PIN_TIME 1767225600

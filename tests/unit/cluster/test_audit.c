@@ -5,7 +5,7 @@
 #include "cluster/context/context.h"
 #include "cluster/context/log_events.h"
 #include "tests/lib/store_fixture.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define TIME "{\"time\":\"2026-11-23T12:00:00.5Z\"," /* 1795435200 */
 

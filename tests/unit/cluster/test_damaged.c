@@ -1,7 +1,7 @@
 /* The lines of status/damaged that come from the error texts of pins. */
 #include "tests/lib/unit.h"
 
-#include "cluster/pins/damaged.h"
+#include "cluster/damage/damaged.h"
 #include "tracker/core/partial.h"
 #include "types/bulletin.h"
 

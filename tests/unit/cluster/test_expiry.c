@@ -8,7 +8,7 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "tests/unit/cluster/change_fixture.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define MANY 40
 

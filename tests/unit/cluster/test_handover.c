@@ -18,7 +18,7 @@
 #include "tests/unit/tracker/tracker_fixture.h"
 #include "tracker/tracker.h"
 #include "types/rpc_types.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 struct gorpc_request {
 	struct peerid peer;

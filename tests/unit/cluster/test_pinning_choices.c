@@ -2,7 +2,7 @@
 #include "tests/lib/unit.h"
 
 #include "tests/unit/cluster/pinning_fixture.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 static const char *choices; /* 'y', 'n' or '-' for each of the peers 1 to 9 */
 

@@ -3,7 +3,7 @@
 
 #include "ipfs/kubo_damage.h"
 #include "tests/unit/tracker/tracker_fixture.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 static inline struct cid cid_of(unsigned i)
 {

@@ -8,9 +8,9 @@
 #include <errno.h>
 #include <sodium.h>
 
-#include "daemon/conf_tables.h"
-#include "daemon/config.h"
-#include "daemon/config_internal.h"
+#include "daemon/config/conf_tables.h"
+#include "daemon/config/config.h"
+#include "daemon/config/config_internal.h"
 #include "daemon/go_find.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/vectors.h"

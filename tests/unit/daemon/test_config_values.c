@@ -12,7 +12,7 @@
 #include <errno.h>
 #include <sodium.h>
 
-#include "daemon/config.h"
+#include "daemon/config/config.h"
 #include "tests/lib/folder.h"
 #include "tests/lib/vectors.h"
 

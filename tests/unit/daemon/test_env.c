@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/env.h"
+#include "daemon/config/env.h"
 
 TEST(white_space_and_marks_around_a_value_are_removed)
 {

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <pwd.h>
 
-#include "daemon/home.h"
+#include "daemon/config/home.h"
 #include "tests/lib/folder.h"
 
 static void assert_path(const char *path, const char *want)

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* @seen is like "a2 b1 M3 _1": a letter is an actor of edits, a capital one of merges, and "_" an
  * origin. The last stamp has given the name. The caller frees the result. */

@@ -9,7 +9,7 @@
 #include "ipfs/kubo_call.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "tests/fakes/requests_fake.h"
 #include "tests/lib/folder.h"
 #include "tests/unit/ipfs/tree_fixture.h"

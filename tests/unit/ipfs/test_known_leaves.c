@@ -1,6 +1,6 @@
 #include "tests/lib/unit.h"
 
-#include "ipfs/known_leaves.h"
+#include "ipfs/walk/known_leaves.h"
 #include "tests/lib/folder.h"
 #include "types/cid_block.h"
 

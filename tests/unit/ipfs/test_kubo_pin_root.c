@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "ipfs/kubo_walk.h"
+#include "ipfs/walk/kubo_walk.h"
 #include "tests/unit/ipfs/kubo_fixture.h"
 
 /* These are CIDs of the block "block one". */

@@ -5,7 +5,7 @@
 #include <sys/resource.h>
 
 #include "ipfs/kubo_damage.h"
-#include "ipfs/subtrees.h"
+#include "ipfs/walk/subtrees.h"
 #include "tests/unit/ipfs/kubo_walk_fixture.h"
 
 #define N_ENTRIES 5000

@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "ipfs/walk.h"
+#include "ipfs/walk/walk.h"
 #include "tests/lib/seed.h"
 #include "tests/unit/ipfs/tree_fixture.h"
 #include "types/unixfs_write.h"

@@ -1,6 +1,6 @@
 #include "tests/lib/unit.h"
 
-#include "ipfs/window.h"
+#include "ipfs/walk/window.h"
 
 #define BLOCK ((uint64_t)256 << 10)
 #define QUEUE_MAX 128

@@ -4,9 +4,9 @@
  */
 #pragma once
 
-#include "store/records.h"
+#include "store/versions/records.h"
 #include "tests/lib/store_fixture.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define SECOND ((int64_t)1000)

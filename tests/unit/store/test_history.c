@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "store/bulk.h"
-#include "store/history.h"
-#include "store/notes.h"
+#include "store/versions/history.h"
+#include "store/versions/notes.h"
 #include "tests/lib/store_check.h"
 #include "tests/lib/store_fixture.h"
 #include "util/order.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "store/holes.h"
-#include "store/last_versions.h"
+#include "store/versions/last_versions.h"
 #include "tests/unit/store/records_fixture.h"
 
 #define ALICE actor_of(ACTOR_EDIT, 4)

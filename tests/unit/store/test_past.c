@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "store/past.h"
+#include "store/versions/past.h"
 #include "tests/unit/store/records_fixture.h"
 
 #define EXPIRY 1900000000

@@ -5,7 +5,7 @@
 
 #include "store/bulk.h"
 #include "store/internal.h"
-#include "store/notes.h"
+#include "store/versions/notes.h"
 #include "tests/unit/store/records_fixture.h"
 
 #define EXPIRY 1900000000

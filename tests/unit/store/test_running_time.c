@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "store/internal.h"
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 #include "tests/unit/store/records_fixture.h"
 
 #define MARGIN (2 * RUNNING_TIME_TOLERANCE_MS)

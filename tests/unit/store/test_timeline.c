@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "store/timeline.h"
+#include "store/versions/timeline.h"
 #include "tests/lib/seed.h"
 
 #define SECOND ((int64_t)1000)

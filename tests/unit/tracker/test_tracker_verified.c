@@ -5,8 +5,8 @@
 
 #include <errno.h>
 
-#include "store/history.h"
 #include "store/holes.h"
+#include "store/versions/history.h"
 #include "tests/unit/cluster/versions_fixture.h"
 
 static void restart(struct fix *f)

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "types/stamp.h"
+#include "types/versions/stamp.h"
 #include "util/container.h"
 
 #define A 0x0807060504030200

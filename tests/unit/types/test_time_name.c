@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "types/time_name.h"
+#include "types/versions/time_name.h"
 
 #define SECOND ((int64_t)1000)
 #define MINUTE (60 * SECOND)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "types/pin_pb.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define TEN 1767261600 /* 2026-01-01T10:00:00Z */
 #define TEN_TEXT "2026-01-01T10:00:00Z"

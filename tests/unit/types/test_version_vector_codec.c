@@ -6,7 +6,7 @@
 #include "tests/unit/types/version_vector_fixture.h"
 #include "types/pb_wire.h"
 #include "types/pin_json.h"
-#include "types/version_info.h"
+#include "types/versions/version_info.h"
 
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
 

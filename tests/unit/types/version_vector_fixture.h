@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "types/version_vector.h"
+#include "types/versions/version_vector.h"
 
 /* A small letter is an actor of edits, and a capital one an actor of merges. */
 static inline uint64_t actor_named(char letter)
