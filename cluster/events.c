@@ -5,7 +5,8 @@
 #include "cluster/events.h"
 
 #include "cluster/context/context.h"
-#include "cluster/damage/verdicts.h"
+#include "cluster/damage/availability.h"
+#include "cluster/members/block_query.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/links.h"
 #include "cluster/members/marks.h"
@@ -15,7 +16,6 @@
 #include "cluster/members/privacy.h"
 #include "cluster/members/renames.h"
 #include "cluster/members/seen.h"
-#include "cluster/members/supply.h"
 #include "cluster/members/trust.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/go_peers.h"
@@ -171,12 +171,12 @@ static bool is_private(void *arg)
 
 static bool ask_for_blocks(void *arg, struct block_question *question)
 {
-	return supply_answer_question(arg, question);
+	return block_query_answer_question(arg, question);
 }
 
 static void on_holes_changed(void *arg)
 {
-	verdicts_note_holes(arg);
+	availability_note_holes(arg);
 }
 
 static enum choice choice_of(void *arg, const struct pin *pin, bool is_in_pinset)
@@ -256,7 +256,7 @@ static void on_connected(void *arg, const struct peerid *peer, const char *agent
 
 	go_peers_note(cluster, peer, agent);
 	if (cluster_is_participant(cluster, peer))
-		verdicts_note_news(cluster);
+		availability_note_news(cluster);
 	if (cluster->hooks.connected)
 		cluster->hooks.connected(cluster->hooks.arg);
 	trust_forget(cluster, peer);

@@ -7,7 +7,6 @@
 #include "content/blocks.h"
 #include "content/bulk.h"
 #include "content/earlier.h"
-#include "content/folders.h"
 #include "content/guess.h"
 #include "content/heads.h"
 #include "content/internal.h"
@@ -15,6 +14,7 @@
 #include "content/open_moves.h"
 #include "content/past_tree.h"
 #include "content/publish.h"
+#include "content/readdir.h"
 #include "content/startup.h"
 #include "content/task.h"
 #include "store/pinset.h"
@@ -129,7 +129,7 @@ static int find(void *arg, struct place *place, struct node *folder, const char 
 		return find_in_virtual(task, place, folder, name);
 	if (place->kind == PLACE_BASE && folder)
 		bulk_request(task, folder);
-	r = folder_find(task, &place->cid, folder, name, &cid, &place->blocks);
+	r = readdir_find(task, &place->cid, folder, name, &cid, &place->blocks);
 	if (r == 0) {
 		place->kind = PLACE_BASE;
 		cid_copy(&place->cid, &cid);
@@ -174,7 +174,7 @@ static int check_empty(void *arg, const struct place *place)
 		return 0;
 	if (!task->progress.listing)
 		task->progress.listing = calloc(1, sizeof(*task->progress.listing));
-	r = task->progress.listing ? folder_list(task, task->progress.listing, place, NULL)
+	r = task->progress.listing ? readdir_list(task, task->progress.listing, place, NULL)
 				   : -ENOMEM;
 	if (r != 0)
 		return r;

@@ -11,7 +11,7 @@
 #include "content/task.h"
 #include "content/threads.h"
 #include "ipfs/kubo_damage.h"
-#include "store/hearsay.h"
+#include "store/remote_damage.h"
 #include "types/cid_block.h"
 #include "types/sha256_many.h"
 #include "types/unixfs_index.h"
@@ -32,7 +32,7 @@
 
 /* ---- holes ---- */
 
-/* Returns the result of hearsay_find_hole. */
+/* Returns the result of remote_damage_find_hole. */
 static int find_hole(struct content *content, const struct cid *cid, struct hole_facts *ret)
 {
 	struct store_txn *txn;
@@ -40,7 +40,7 @@ static int find_hole(struct content *content, const struct cid *cid, struct hole
 
 	if (atomic_load(&content->blocks.has_no_holes) || store_read(content->store, &txn) < 0)
 		return -ENOENT;
-	r = hearsay_find_hole(txn, cid, ret);
+	r = remote_damage_find_hole(txn, cid, ret);
 	store_read_end(txn);
 	return r;
 }
@@ -54,8 +54,8 @@ enum block_hole block_hole(struct content *content, const struct cid *cid)
 	return facts.is_accepted ? BLOCK_ACCEPTED_HOLE : BLOCK_AWAITED_HOLE;
 }
 
-/* Returns whether other nodes are asked for a block that Kubo lacks. Sets block->is_hole. Hearsay
- * never skips the search, because the holder may have the block again. */
+/* Returns whether other nodes are asked for a block that Kubo lacks. Sets block->is_hole. Remote
+ * damage never skips the search, because the holder may have the block again. */
 static bool goes_remote(struct block *block)
 {
 	struct hole_facts facts = { .is_accepted = false };

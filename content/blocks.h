@@ -61,7 +61,7 @@ enum block_hole {
 	BLOCK_ACCEPTED_HOLE,
 };
 
-/* Returns whether @cid is a hole, in this peer's copies or by hearsay. */
+/* Returns whether @cid is a hole, in this peer's copies or on other members. */
 enum block_hole block_hole(struct content *content, const struct cid *cid);
 
 /* Queues the block to be read from Kubo's files with low priority. It causes no request to Kubo. */

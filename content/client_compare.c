@@ -6,8 +6,8 @@
 
 #include "content/client.h"
 #include "content/client_call.h"
-#include "content/folders.h"
 #include "content/internal.h"
+#include "content/readdir.h"
 
 struct comparison {
 	const struct client_entry *folders[2];
@@ -58,7 +58,7 @@ static int list_sides(struct content_task *task, void *arg)
 	struct comparison *comparison = arg;
 	const int r = comparison->has_begun ? 0 : begin(task, comparison);
 
-	return r != 0 ? r : folder_list_unshared(task, comparison->sides, comparison->cids);
+	return r != 0 ? r : readdir_list_unshared(task, comparison->sides, comparison->cids);
 }
 
 /* An entry of either side. Its CID precedes its name. */

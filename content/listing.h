@@ -1,5 +1,5 @@
 /*
- * The entries of one folder of files/, in memory. folder_list (folders.h) fills a listing.
+ * The entries of one folder of files/, in memory. readdir_list (readdir.h) fills a listing.
  *
  * Threads: there is no lock; one task or thread uses a listing at a time.
  * Ownership: a listing owns its buffers. A zeroed struct is an empty listing.
@@ -28,7 +28,7 @@ struct folder_listing {
 	/* Only for files/ itself, whose names are read from the pinset in pages: the position at
 	 * which the next page starts. */
 	uint64_t names_at;
-	bool is_complete; /* Loading has finished or failed, so folder_list would start over. */
+	bool is_complete; /* Loading has finished or failed, so readdir_list would start over. */
 	/* At least one entry is listed under a substitute name, because its real name is not valid
 	 * on Linux. */
 	bool has_shortened;

@@ -7,7 +7,7 @@ content_lib = static_library('content',
   # Tasks, and the state that each run of a task updates
   'threads.c', 'task.c', 'durable.c', 'block_cache.c', 'scheduler.c',
   # Reading the pinset and the blocks of Kubo
-  'names.c', 'past_tree.c', 'heads.c', 'offline.c', 'blocks.c', 'bulk.c', 'readahead.c', 'reader.c', 'folders.c', 'missing.c', 'guess.c', 'leases.c',
+  'names.c', 'past_tree.c', 'heads.c', 'offline.c', 'blocks.c', 'bulk.c', 'readahead.c', 'reader.c', 'readdir.c', 'missing.c', 'guess.c', 'leases.c',
   'open_moves.c', 'open_holds.c',
   # Storing changes on the disk and in the cluster
   'early.c', 'publish.c', 'merger.c', 'log_thread.c', 'convert.c', 'startup.c', 'unstored.c', 'joining.c',

@@ -7,7 +7,7 @@
 #include "content/internal.h"
 #include "content/reader.h"
 #include "ipfs/block_marks.h"
-#include "store/hearsay.h"
+#include "store/remote_damage.h"
 #include "types/hash.h"
 
 /* The number of blocks whose links one run of a task searches. */
@@ -28,7 +28,7 @@ bool missing_is_possible(struct content *content)
 		return false;
 	r = store_read(content->store, &txn);
 	if (r == 0) {
-		r = hearsay_get(txn).len > 0 ? 0 : holes_next_copy(txn, &first, &copy);
+		r = remote_damage_get(txn).len > 0 ? 0 : holes_next_copy(txn, &first, &copy);
 		store_read_end(txn);
 	}
 	if (r != -ENOENT)
@@ -43,7 +43,7 @@ bool missing_is_hole(struct content *content, const struct cid *block)
 
 uint64_t missing_hash(struct content *content, const struct cid *pin)
 {
-	struct bulletin_copy heard;
+	struct damage_report_copy heard;
 	struct hole_list holes;
 	struct store_txn *txn;
 	struct hole hole;
@@ -54,7 +54,8 @@ uint64_t missing_hash(struct content *content, const struct cid *pin)
 	holes_list(txn, pin, &holes);
 	while (holes_next(&holes, &hole))
 		sum += hash_short(hole.cid, hole.cid_len) ^ hole.entry;
-	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &heard);)
+	for (struct damage_report rest = remote_damage_get(txn);
+	     damage_report_next_copy(&rest, &heard);)
 		if (cid_equal(&heard.cid, pin))
 			sum += hash_short(heard.holes.data, heard.holes.len);
 	store_read_end(txn);
@@ -68,7 +69,8 @@ static bool is_listed(struct content *content, const struct cid *file)
 
 	if (store_read(content->store, &txn) < 0)
 		return true;
-	has_entry = hearsay_has_entry(txn, block_key_short(block_key_of(file->bytes, file->len)));
+	has_entry =
+	    remote_damage_has_entry(txn, block_key_short(block_key_of(file->bytes, file->len)));
 	store_read_end(txn);
 	return has_entry;
 }
@@ -89,7 +91,8 @@ static int queue_links(struct content_task *task, struct unixfs *block)
 		return r;
 	while (r >= 0 && unixfs_next(&block->entries, &link) == 1) {
 		if (cid_from_bytes(link.cid, link.cid_len, &cid, NULL) < 0 ||
-		    (cid_codec(&cid) == CODEC_RAW && hearsay_find_hole(txn, &cid, &facts) < 0))
+		    (cid_codec(&cid) == CODEC_RAW &&
+		     remote_damage_find_hole(txn, &cid, &facts) < 0))
 			continue;
 		r = cid_set_add(&queue->shards, &cid);
 		if (r == 0)

@@ -21,8 +21,8 @@
 
 #include "content/operations.h"
 
-/* Returns whether this peer has any partial copy or hearsay. Without these, it does not read the
- * store again until content_note_holes. */
+/* Returns whether this peer has any partial copy or remote damage. Without these, it does not read
+ * the store again until content_note_holes. */
 bool missing_is_possible(struct content *content);
 
 /* Returns whether @block is a hole. */

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "content/blocks.h"
-#include "content/folders.h"
 #include "content/heads.h"
 #include "content/internal.h"
 #include "content/leases.h"
 #include "content/names.h"
 #include "content/overlay/stamped.h"
+#include "content/readdir.h"
 #include "content/tree.h"
 #include "types/unixfs_write.h"
 
@@ -167,7 +167,7 @@ static int find_path(struct content_task *task, const struct cid *folder, const 
 		int r;
 
 		path = split_path(path, name);
-		r = folder_find(task, &parent, NULL, name, ret, &size);
+		r = readdir_find(task, &parent, NULL, name, ret, &size);
 		if (r == -ENOENT || r == -ENOTDIR)
 			ret->len = 0;
 		else if (r != 0)
@@ -264,8 +264,8 @@ static int take_step(struct content_task *task, struct move_search *search, cons
 		r = try_old_path(task, search, node, &step, &ends);
 		if (r != 0 || ends || search->n_visits >= VISITS_MAX)
 			return r;
-		r = folder_list(task, &search->listing,
-				&(struct place){ .kind = PLACE_BASE, .cid = step.new }, "");
+		r = readdir_list(task, &search->listing,
+				 &(struct place){ .kind = PLACE_BASE, .cid = step.new }, "");
 		if (r != 0)
 			return r == -ENOTDIR ? 0 : r;
 		search->is_listed = true;

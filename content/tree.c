@@ -9,7 +9,6 @@
 #include "content/blocks.h"
 #include "content/bulk.h"
 #include "content/earlier.h"
-#include "content/folders.h"
 #include "content/guess.h"
 #include "content/internal.h"
 #include "content/leases.h"
@@ -19,6 +18,7 @@
 #include "content/operations.h"
 #include "content/past_tree.h"
 #include "content/readahead.h"
+#include "content/readdir.h"
 #include "content/reader.h"
 #include "content/sync.h"
 #include "content/threads.h"
@@ -455,10 +455,10 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 	if (r != 0)
 		return r;
 	if (!guess_skips_folder(task, folder, 0))
-		r = folder_list(task, &open->listing, &place, folder ? folder->name : "");
+		r = readdir_list(task, &open->listing, &place, folder ? folder->name : "");
 	if (guess_skips_folder(task, folder, r)) { /* List only the entries of the overlay. */
 		place.cid.len = 0;
-		r = folder_list(task, &open->listing, &place, "");
+		r = readdir_list(task, &open->listing, &place, "");
 	}
 	open->is_listed = r == 0;
 	if (r != 0)
@@ -493,7 +493,7 @@ int content_list_to_error(struct content_task *task, struct content_open *open, 
 	open->listing_error.code = r;
 	place.cid.len = 0;
 	listing_deinit(&open->listing);
-	open->is_listed = folder_list(task, &open->listing, &place, "") == 0;
+	open->is_listed = readdir_list(task, &open->listing, &place, "") == 0;
 	return open->is_listed ? 0 : r;
 }
 

@@ -190,7 +190,8 @@ static void find_block(struct mbox_msg *msg)
 {
 	struct blocking_answer *answer = container_of(msg, struct blocking_answer, msg);
 
-	if (!supply_find_block(answer->cluster, &answer->arguments.block, on_block_found, answer))
+	if (!block_query_find_block(answer->cluster, &answer->arguments.block, on_block_found,
+				    answer))
 		give_value(answer, BLOCK_MAY_ARRIVE);
 }
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/members/supply.h"
+#include "cluster/members/block_query.h"
 
 struct blocking_answer;
 struct cluster_replies;
@@ -23,7 +23,7 @@ int blocking_request(struct folders *folders, struct cluster_request *rq, struct
  * Returns 0 during the shutdown, or if memory is short. */
 uint64_t blocking_session(struct folders *folders, bool proves);
 
-/* Waits for supply_find_block, which can take a few seconds. */
+/* Waits for block_query_find_block, which can take a few seconds. */
 enum block_reach blocking_find_block(struct folders *folders, const struct cid *block);
 
 /* Returns whether the partial copy of @cid on @holder matches (cluster/members/hole_match.h). */

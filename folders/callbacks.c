@@ -254,7 +254,7 @@ static void delay_gc(void *arg, bool delays)
 		tracker_delay_gc(tracker, delays);
 }
 
-struct damage_report {
+struct damage_message {
 	struct mbox_msg msg;
 	struct cluster *cluster;
 	struct cid cid, block;
@@ -263,7 +263,7 @@ struct damage_report {
 /* Runs on the loop's thread. */
 static void pass_damage(struct mbox_msg *msg)
 {
-	struct damage_report *report = container_of(msg, struct damage_report, msg);
+	struct damage_message *report = container_of(msg, struct damage_message, msg);
 
 	if (report->cluster->tracker && !report->cluster->closing)
 		tracker_report_damage(report->cluster->tracker, &report->cid, &report->block);
@@ -272,7 +272,7 @@ static void pass_damage(struct mbox_msg *msg)
 
 static void report_damage(void *arg, const struct cid *cid, const struct cid *block)
 {
-	struct damage_report *report = tracker_of(arg) ? malloc(sizeof(*report)) : NULL;
+	struct damage_message *report = tracker_of(arg) ? malloc(sizeof(*report)) : NULL;
 
 	if (!report)
 		return; /* The next read or scrub finds the damage again. */

@@ -10,7 +10,7 @@
  *   block, or the author of a version with that hole lacks it too, or a member has accepted it.
  * - A partial copy is *usable* if it has its root, and all its holes are accepted. So an upload
  *   that is half sent is not usable, but another machine's edit on top of it is.
- * - A *frame* is a tree that Kubo pins in place of a partial copy (ipfs/walk/kubo_frame.h).
+ * - A *frame* is a tree that Kubo pins in place of a partial copy (ipfs/walk/kubo_partial_pin.h).
  *
  * Invariants:
  * - Losing or accepting a hole only ends a wait. It never deletes anything.

@@ -20,11 +20,11 @@ static void on_work(uv_timer_t *timer)
 	struct tracker *tracker = timer->data;
 
 	results_commit(tracker);
-	rescue_continue(tracker);
+	restore_pins_continue(tracker);
 	partial_summarize(tracker);
-	frames_continue(tracker);
+	partial_pin_continue(tracker);
 	queue_start_next(tracker);
-	mending_continue(tracker);
+	repair_continue(tracker);
 	leftovers_continue(tracker);
 	results_commit(tracker); /* pins that ended without a call to Kubo */
 }
@@ -46,7 +46,7 @@ static bool is_working(struct tracker *tracker)
 	const struct kubo_damage_counts damage = kubo_damage_counts();
 
 	return !tracker->monitor.known.up || !list_empty(&tracker->ops.all) ||
-	       tracker->rounds.is_deferred || !list_empty(&tracker->rechecks.running) ||
+	       tracker->reconciler.is_deferred || !list_empty(&tracker->rechecks.running) ||
 	       scrub_is_running(tracker) || repo_space_is_collecting(tracker) ||
 	       damage.wrong + damage.unreadable > 0 || damage.missing > tracker->partials.lost.n;
 }
@@ -61,7 +61,7 @@ void tracker_tick(struct tracker *tracker)
 	interrupt_stalled_pins(tracker);
 	command_watch_poll(tracker);
 	disk_check_tick(tracker);
-	mending_tick(tracker);
+	repair_tick(tracker);
 	recheck_tick(tracker);
 	scrub_tick(tracker);
 	gc_repeat_tick(tracker);
@@ -79,7 +79,7 @@ static void on_tick(uv_timer_t *timer)
 static void on_recover(uv_timer_t *timer)
 {
 	partial_request_review(timer->data);
-	round_request_periodic(timer->data);
+	reconcile_request_periodic(timer->data);
 }
 
 /* ---- events of Kubo ---- */
@@ -93,7 +93,7 @@ static void on_kubo_available(struct tracker *tracker)
 	disk_check_watch(tracker);
 	repo_space_locate(tracker);
 	partial_request_review(tracker);
-	tracker_round(tracker);
+	tracker_reconcile(tracker);
 	runtime_schedule(tracker);
 }
 
@@ -142,26 +142,26 @@ void tracker_pinset_replaced(struct tracker *tracker)
 	}
 	/* A pin keeps its status if an import changes only its name. */
 	if (atomic_load(&tracker->has_chosen))
-		round_adapt_next(tracker);
-	round_note_generation(tracker, generation);
-	round_request(tracker);
+		reconcile_adapt_next(tracker);
+	reconcile_note_generation(tracker, generation);
+	reconcile_request(tracker);
 	runtime_schedule(tracker);
 }
 
 static void adapt(struct tracker *tracker)
 {
-	round_adapt_next(tracker);
+	reconcile_adapt_next(tracker);
 	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
 		if (op->kind != OP_UNPIN)
 			tracker_pin_put(tracker, op->serial);
-	tracker_round(tracker);
+	tracker_reconcile(tracker);
 }
 
 void tracker_set_standing(struct tracker *tracker, enum standing standing)
 {
 	/* The configuration can have changed since the last run. A round follows the start. */
 	if (!tracker->role_known)
-		round_adapt_next(tracker);
+		reconcile_adapt_next(tracker);
 	tracker->role_known = true;
 	if (atomic_exchange(&tracker->standing, standing) != standing)
 		adapt(tracker);
@@ -182,7 +182,7 @@ static void on_last_reference(struct tracker *tracker)
 
 	ops_deinit(tracker);
 	partial_deinit(tracker);
-	round_deinit(tracker);
+	reconcile_deinit(tracker);
 	repo_gc_deinit(tracker);
 	queue_deinit(tracker);
 	keep_deinit(tracker);
@@ -214,8 +214,8 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	ops_init(tracker);
 	results_init(tracker);
 	disk_check_init(tracker);
-	rescue_init(tracker);
-	round_init(tracker, info.generation);
+	restore_pins_init(tracker);
+	reconcile_init(tracker, info.generation);
 	repo_gc_init(tracker);
 	admission_init(tracker);
 	recheck_init(tracker);
@@ -230,7 +230,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	if (recover_ms > 0)
 		uv_timer_start(&tracker->recover, on_recover, recover_ms, recover_ms);
 	kubo_monitor_start(tracker, &monitor_events);
-	tracker_round(tracker);
+	tracker_reconcile(tracker);
 	runtime_schedule(tracker);
 	*ret = tracker;
 	return 0;
@@ -244,18 +244,18 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
 		op_cancel(op);
 	sources_stop(tracker);
-	frames_cancel(tracker);
+	partial_pin_cancel(tracker);
 	scrub_stop(tracker);
 	leftovers_stop(tracker);
 	recheck_cancel(tracker, NULL);
-	round_stop(tracker);
+	reconcile_stop(tracker);
 	kubo_monitor_stop(tracker);
 	command_watch_stop(tracker);
 	disk_check_stop(tracker);
 	repo_gc_stop(tracker);
 	admission_stop(tracker);
-	rescue_continue(tracker);
-	frames_continue(tracker);
+	restore_pins_continue(tracker);
+	partial_pin_continue(tracker);
 	runtime_close_timer(&tracker->runtime.work);
 	pace_timer_stop(&tracker->tick);
 	runtime_close_timer(&tracker->tick.timer);

@@ -15,9 +15,9 @@
  *   verified.c       which copies count without a check, and which can be the base of a walk
  *   results.c        syncs Kubo's disk, and commits the results of operations to the store
  *   lost_pins.c      remembers that Kubo's list of pins was lost
- *   rescue.c         restores the pins of all that is kept
- *   round.c          compares the whole pinset with Kubo
- *   frames.c         protects the blocks around holes, so that collections work
+ *   restore_pins.c         restores the pins of all that is kept
+ *   reconcile.c          compares the whole pinset with Kubo
+ *   partial_pin.c         protects the blocks around holes, so that collections work
  *   repo_space.c     measures Kubo's repository and its disk
  *   repo_gc.c        collects garbage
  *   admission.c      keeps pins from filling the disk
@@ -28,7 +28,7 @@
  *   sources.c        helps Kubo to find content
  *   attempt.c        makes the calls to Kubo for one operation
  *   queue.c          chooses the next operations, and queues retries
- *   mending.c        asks the members for holes, and retries partial copies
+ *   repair.c        asks the members for holes, and retries partial copies
  *   leftovers.c      checks the copies that a reset has left, if a collection fails
  *   gc_repeat.c      repeats a collection that a hole has stopped
  *   disk_check.c     heals single blocks, and finds out when a failed sync is over
@@ -75,8 +75,8 @@
  *      check (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
  *  11. No unpin of a kept CID begins in Kubo, apart from the exceptions in keep.h.
- *  12. The tracker lets Kubo collect garbage only right after a successful rescue (rescue.h),
- *      and a check of the frames (frames.h).
+ *  12. The tracker lets Kubo collect garbage only right after a successful restoration
+ *      (restore_pins.h), and a check of the frames (partial_pin.h).
  */
 #pragma once
 
@@ -357,7 +357,7 @@ int tracker_scrub(struct tracker *tracker, bool is_fast);
 /* ---- retries ---- */
 
 /* Requests a round that compares all pins with Kubo, and also retries failed pins and unpins. */
-void tracker_round(struct tracker *tracker);
+void tracker_reconcile(struct tracker *tracker);
 
 /*
  * Retries @cid, depending on its state:

@@ -2,8 +2,8 @@
  * The layout of a tracker, private to tracker/ and its tests.
  *
  * Each embedded struct, or part, belongs to the module whose header declares its type. For example,
- * only round.c changes @rounds. tracker.h lists the modules from the lowest to the highest, and a
- * higher module may read the part of a lower one.
+ * only reconcile.c changes @reconciler. tracker.h lists the modules from the lowest to the highest,
+ * and a higher module may read the part of a lower one.
  *
  * Only the loop's thread uses the fields, except where noted.
  */
@@ -21,13 +21,13 @@
 #include "tracker/core/runtime.h"
 #include "tracker/queue/attempt.h"
 #include "tracker/queue/command_watch.h"
-#include "tracker/queue/mending.h"
 #include "tracker/queue/queue.h"
+#include "tracker/queue/repair.h"
 #include "tracker/queue/sources.h"
-#include "tracker/reconcile/frames.h"
 #include "tracker/reconcile/lost_pins.h"
-#include "tracker/reconcile/rescue.h"
-#include "tracker/reconcile/round.h"
+#include "tracker/reconcile/partial_pin.h"
+#include "tracker/reconcile/reconcile.h"
+#include "tracker/reconcile/restore_pins.h"
 #include "tracker/scrub/disk_check.h"
 #include "tracker/scrub/leftovers.h"
 #include "tracker/scrub/scrub.h"
@@ -73,16 +73,16 @@ struct tracker {
 	struct tracker_partials partials;
 	struct tracker_results results;
 	struct lost_pins lost_pins;
-	struct tracker_rescues rescues;
-	struct tracker_rounds rounds;
-	struct tracker_frames frames;
+	struct tracker_restorations restorations;
+	struct tracker_reconciler reconciler;
+	struct tracker_partial_pins partial_pins;
 	struct repo_space space;
 	struct tracker_rechecks rechecks;
 	struct scrub scrub;
 	struct tracker_sources sources;
 	struct tracker_queue queue;
 	struct tracker_leftovers leftovers;
-	struct tracker_mending mending;
+	struct tracker_repair repair;
 	struct disk_check disk_check;
 	struct command_watch watch;
 

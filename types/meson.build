@@ -9,7 +9,7 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 
 types_lib = static_library('types',
-  'bloom.c', 'bulletin.c', 'byte_map.c', 'car.c', 'versions/choice_set.c', 'cid.c', 'cid_block.c', 'cid_set.c', 'cid_text.c', 'dag_links.c', 'global_pin_json.c', 'hash.c', 'identity.c', 'invitation.c',
+  'bloom.c', 'damage_report.c', 'byte_map.c', 'car.c', 'versions/choice_set.c', 'cid.c', 'cid_block.c', 'cid_set.c', 'cid_text.c', 'dag_links.c', 'global_pin_json.c', 'hash.c', 'identity.c', 'invitation.c',
   'json_scan.c', 'versions/version_vector.c', 'versions/version_vector_codec.c', 'metric.c', 'msgpack.c',
   'multiaddr.c', 'multiaddr_value.c', 'name.c', 'pb_wire.c', 'peer_texts.c', 'peerid.c', 'pin.c',
   'pin_field.c', 'pin_heading.c', 'pin_json.c', 'pin_json_canonical.c', 'pin_json_write.c', 'pin_option.c', 'pin_pb.c',

@@ -30,8 +30,8 @@ static const struct mp_field request_fields[] = {
 	MP_VALUE("c", struct rpc_holes_request, copy, MP_CID),
 	MP_VALUE("f", struct rpc_holes_request, first, MP_UINT),
 	MP_VALUE("n", struct rpc_holes_request, has_news, MP_BOOL),
-	MP_VALUE("g", struct rpc_holes_request, bulletin_digest, MP_UINT),
-	MP_VALUE("w", struct rpc_holes_request, wants_bulletin, MP_BOOL),
+	MP_VALUE("g", struct rpc_holes_request, damage_report_digest, MP_UINT),
+	MP_VALUE("w", struct rpc_holes_request, wants_damage_report, MP_BOOL),
 	{ 0 },
 };
 static const struct mp_field request_type = { .name = "question about holes",
@@ -45,8 +45,8 @@ static const struct mp_field reply_fields[] = {
 	MP_VALUE("n", struct rpc_holes_reply, n_holes, MP_UINT),
 	MP_VALUE("d", struct rpc_holes_reply, digest, MP_UINT),
 	MP_LIST("h", struct rpc_holes_reply, holes.data, holes.len, MP_BYTES),
-	MP_LIST("l", struct rpc_holes_reply, bulletin.data, bulletin.len, MP_BYTES),
-	MP_VALUE("g", struct rpc_holes_reply, bulletin_digest, MP_UINT),
+	MP_LIST("l", struct rpc_holes_reply, damage_report.data, damage_report.len, MP_BYTES),
+	MP_VALUE("g", struct rpc_holes_reply, damage_report_digest, MP_UINT),
 	MP_VALUE("o", struct rpc_holes_reply, is_on_demand, MP_BOOL),
 	{ 0 },
 };
@@ -87,7 +87,7 @@ int rpc_holes_reply_decode(const uint8_t *data, size_t n, struct rpc_holes_reply
 
 	if (r < 0)
 		return r;
-	if (!bulletin_is_valid(ret->bulletin))
+	if (!damage_report_is_valid(ret->damage_report))
 		return -EBADMSG;
 	return ret->holes.len > RPC_HOLES_PAGE_MAX || cid_run_count(ret->holes) < 0 ? -EBADMSG : 0;
 }

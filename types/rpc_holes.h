@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-#include "types/bulletin.h"
 #include "types/cid.h"
+#include "types/damage_report.h"
 #include "util/buf.h"
 
 #define RPC_HOLES_BLOCKS_MAX 256        /* the most blocks in one request */
@@ -56,16 +56,17 @@ struct rpc_holes_request {
 	struct cid copy;       /* If it is defined, the callee is to list the holes of this copy. */
 	uint64_t first;        /* the number of those holes that the caller has already */
 	bool has_news; /* The caller would now give other answers about the callee's holes. */
-	uint64_t bulletin_digest; /* Unless it is 0, it announces the caller's bulletin. */
-	bool wants_bulletin;
+	uint64_t
+	    damage_report_digest; /* Unless it is 0, it announces the caller's damage report. */
+	bool wants_damage_report;
 };
 
 struct rpc_holes_reply {
 	const uint8_t *supplies; /* an enum block_supply for each of the blocks */
 	size_t n_supplies;
-	/* These answer wants_bulletin. The digest is 0 if the callee has written none yet. */
-	struct bulletin bulletin;
-	uint64_t bulletin_digest;
+	/* These answer wants_damage_report. The digest is 0 if the callee has written none yet. */
+	struct damage_report damage_report;
+	uint64_t damage_report_digest;
 	bool is_on_demand;
 	/* The copy is partial, usable and current. Otherwise the further fields are zero. */
 	bool is_usable;

@@ -59,7 +59,7 @@ struct cluster {
 	 * - @removals_by_others counts the unpins by other members, and never refuses any. Its
 	 *   purpose is that their mass removals also cause a backup of the earlier pinset. */
 	struct removal_limit *removal_limit, *removals_by_others;
-	struct surveys *surveys; /* The pending remote calls to other members. */
+	struct fanouts *fanouts; /* The pending remote calls to other members. */
 	/* The pending calls to Kubo, as struct pending_kubo_call. */
 	struct list pending_kubo_calls;
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
@@ -117,7 +117,7 @@ struct cluster {
 	struct spot_check *spot_check;
 	struct trust *trust;
 	struct uploads *uploads;
-	struct verdicts *verdicts;
+	struct availability *availability;
 };
 
 /* A pending call to Kubo that is cancelled when the peer shuts down. */

@@ -226,6 +226,6 @@ struct resolve_args {
 
 /* The arguments of CLUSTER_REPO_STAT. */
 struct repo_stat_args {
-	/* How long to wait for the members. 0 selects the default, SURVEY_MS (members/survey.h). */
+	/* How long to wait for the members. 0 selects the default, FANOUT_MS (members/fanout.h). */
 	uint64_t timeout_ms;
 };

@@ -73,7 +73,7 @@ bool damaged_is_version(const struct store_txn *txn, uint64_t serial)
 	       copy.is_version && copy.n_holes > 0;
 }
 
-/* ---- hearsay ---- */
+/* ---- remote damage ---- */
 
 bool damaged_read_remote_pin(const struct store_txn *txn, const struct cid *cid, struct pin *ret)
 {
@@ -86,25 +86,25 @@ bool damaged_read_remote_pin(const struct store_txn *txn, const struct cid *cid,
 }
 
 int damaged_each_heard(const struct store_txn *txn,
-		       int (*each)(void *arg, const struct bulletin_copy *copy,
+		       int (*each)(void *arg, const struct damage_report_copy *copy,
 				   struct hole_list holes),
 		       void *arg)
 {
-	struct bulletin rest = hearsay_get(txn);
+	struct damage_report rest = remote_damage_get(txn);
 	struct buf list = BUF_INIT(0);
-	struct bulletin_copy copy;
-	struct bulletin_hole hole;
+	struct damage_report_copy copy;
+	struct damage_report_hole hole;
 	struct pin pin;
 	int r = 0;
 
 	pin_init(&pin);
-	while (r == 0 && bulletin_next_copy(&rest, &copy)) {
+	while (r == 0 && damage_report_next_copy(&rest, &copy)) {
 		pin_reset(&pin);
 		if (!copy.is_present || !damaged_read_remote_pin(txn, &copy.cid, &pin) ||
 		    version_pin_is_earlier(&pin))
 			continue;
 		buf_reset(&list);
-		while (r == 0 && bulletin_next_hole(&copy.holes, &hole))
+		while (r == 0 && damage_report_next_hole(&copy.holes, &hole))
 			r = holes_append(&list, &(struct hole){ .cid = hole.cid.bytes,
 								.cid_len = hole.cid.len,
 								.path = hole.path,
@@ -119,12 +119,13 @@ int damaged_each_heard(const struct store_txn *txn,
 
 bool damaged_has_pin(const struct store_txn *txn, const struct cid *cid)
 {
-	struct bulletin_copy heard;
+	struct damage_report_copy heard;
 	struct partial_copy copy;
 
 	if (holes_get_copy(txn, cid, &copy) == 0)
 		return role_of(txn, &copy) != DAMAGED_UNUSED;
-	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &heard);)
+	for (struct damage_report rest = remote_damage_get(txn);
+	     damage_report_next_copy(&rest, &heard);)
 		if (cid_equal(&heard.cid, cid))
 			return true;
 	return false;
@@ -184,7 +185,7 @@ static int write_own(void *arg, const struct partial_copy *copy)
 	return write_holes(lines, &copy->cid, holes);
 }
 
-static int write_heard(void *lines, const struct bulletin_copy *copy, struct hole_list holes)
+static int write_heard(void *lines, const struct damage_report_copy *copy, struct hole_list holes)
 {
 	return write_holes(lines, &copy->cid, holes);
 }

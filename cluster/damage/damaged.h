@@ -1,13 +1,13 @@
 /*
- * Lists the holes of this peer's copies (store/holes.h) and of its hearsay, for status/damaged. For
- * a damaged pin without a partial copy, as after an upgrade, the stored error text names the first
- * bad block.
+ * Lists the holes of this peer's copies (store/holes.h) and of its remote damage, for
+ * status/damaged. For a damaged pin without a partial copy, as after an upgrade, the stored error
+ * text names the first bad block.
  *
  * The module has no state. Any thread may call it.
  */
 #pragma once
 
-#include "store/hearsay.h"
+#include "store/remote_damage.h"
 #include "types/pin.h"
 #include "util/buf.h"
 
@@ -27,13 +27,14 @@ int damaged_each_copy(const struct store_txn *txn, enum damaged_role role,
 /* Reads the pin @cid into the empty @ret. Returns false unless only other peers hold it. */
 bool damaged_read_remote_pin(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
 
-/* Works like damaged_each_copy for the present versions whose holes are known only by hearsay. */
+/* Works like damaged_each_copy for the present versions whose holes are known only on other
+ * members. */
 int damaged_each_heard(const struct store_txn *txn,
-		       int (*each)(void *arg, const struct bulletin_copy *copy,
+		       int (*each)(void *arg, const struct damage_report_copy *copy,
 				   struct hole_list holes),
 		       void *arg);
 
-/* Returns whether the pin @cid has holes in this peer's copy, or else by hearsay. */
+/* Returns whether the pin @cid has holes in this peer's copy, or else on other members. */
 bool damaged_has_pin(const struct store_txn *txn, const struct cid *cid);
 
 /* Returns whether the pin @serial is a version with a partial copy, which losses.h reports. */

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/damage/availability.h"
 #include "cluster/damage/damaged.h"
-#include "cluster/damage/verdicts.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/no_copies.h"
 #include "ipfs/kubo_damage.h"
@@ -98,7 +98,7 @@ static int find_files(const struct store_txn *txn, struct hole_list holes, enum 
 	*ret = (struct files){ .are_lost = true };
 	while (r == 0 && holes_next(&holes, &hole)) {
 		hole_cid(&hole, &block);
-		hearsay_find_hole(txn, &block, &facts);
+		remote_damage_find_hole(txn, &block, &facts);
 		if ((facts.is_lost || facts.was_present) != (kind == PROBLEM_FILES_MISSING))
 			continue;
 		ret->are_lost &= facts.is_lost;
@@ -131,7 +131,8 @@ static int report_files(struct report *report, const struct folder *folder, enum
 	for (size_t i = 0; i < files.n && i < PATHS_MAX; i++)
 		problems_add_item(problems,
 				  fact_text("paths", path_of(folder->name, &files.named[i]).s));
-	for (size_t i = 0; !files.are_lost && i < folder->n_awaited && i < VERDICT_NAMED_MAX; i++)
+	for (size_t i = 0; !files.are_lost && i < folder->n_awaited && i < AVAILABILITY_NAMED_MAX;
+	     i++)
 		problems_add_item(problems, fact_peer("peers", &folder->awaited[i]));
 	if (is_inner && folder->n_machines > 0 && !folder->is_cut)
 		problems_add_fact(problems, fact_number("machines", folder->n_machines));
@@ -169,11 +170,11 @@ static bool has_rotten_root(const struct store_txn *txn, const struct cid *cid)
 static int report_present(void *arg, const struct partial_copy *copy)
 {
 	struct folder folder = { .cid = &copy->cid, .has_root = copy->has_root };
-	struct verdict_summary members;
+	struct availability_summary members;
 	struct report *report = arg;
 
 	holes_list(report->txn, &copy->cid, &folder.holes);
-	verdicts_describe(report->cluster, &copy->cid, &members);
+	availability_describe(report->cluster, &copy->cid, &members);
 	folder.is_settled = (copy->is_usable || has_rotten_root(report->txn, &copy->cid)) &&
 			    !members.is_offered && members.n_whole == 0;
 	folder.n_machines = copy->is_surveyed ? 1 + members.n_whole + members.n_usable : 0;
@@ -183,7 +184,7 @@ static int report_present(void *arg, const struct partial_copy *copy)
 	return report_folder(report, &folder);
 }
 
-static int report_heard(void *report, const struct bulletin_copy *copy, struct hole_list holes)
+static int report_heard(void *report, const struct damage_report_copy *copy, struct hole_list holes)
 {
 	return report_folder(report, &(struct folder){ .cid = &copy->cid,
 						       .holes = holes,

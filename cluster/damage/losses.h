@@ -1,5 +1,5 @@
 /*
- * Reports the files that are missing in files/, here or by hearsay, with one problem for each
+ * Reports the files that are missing in files/, here or on other members, with one problem for each
  * loss. A hole that an earlier version shares with a present one is not reported again. Damage in
  * other pins is left to failed.h and ipfs/kubo_damage.h.
  *

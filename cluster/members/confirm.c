@@ -6,12 +6,12 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/copy_rule.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/hole_match.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
 #include "cluster/members/seen.h"
-#include "cluster/members/survey.h"
 #include "tracker/core/kubo_self.h"
 #include "types/hash.h"
 #include "types/pin.h"
@@ -176,7 +176,7 @@ static void compare_holes(struct confirm *question, const struct peerid *peer,
 			 holder);
 }
 
-static void take_answer(struct confirm *question, const struct survey_peer *holder)
+static void take_answer(struct confirm *question, const struct fanout_peer *holder)
 {
 	struct bump bump = { .left = CONFIRM_ANSWER_MAX };
 	const struct buf *answer = &holder->answer;
@@ -193,18 +193,18 @@ static void take_answer(struct confirm *question, const struct survey_peer *hold
 		question->shared |= shares_kubo(question, &info);
 	} else if (is_usable && question->accepts_holes) {
 		compare_holes(question, &holder->peer, &info);
-	} else if (holder->end == SURVEY_FORBIDDEN) {
+	} else if (holder->end == FANOUT_FORBIDDEN) {
 		question->refused++;
 		question->refusing = holder->peer;
 	} else if (!known || !has_given_up(&info)) {
 		question->missing +=
-		    holder->end == SURVEY_ANSWERED ||
+		    holder->end == FANOUT_ANSWERED ||
 		    (cluster->monitor &&
 		     monitor_is_alive(cluster->monitor, &holder->peer, clock_now_ns()));
 	}
 }
 
-static void on_answers(void *arg, struct survey_peer *peers, size_t n)
+static void on_answers(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct confirm *question = arg;
 
@@ -214,7 +214,7 @@ static void on_answers(void *arg, struct survey_peer *peers, size_t n)
 }
 
 /* Adds @holder to the recipients of @call. A holder that cannot be asked may lack the content. */
-static void add_recipient(struct confirm *question, struct survey_call *call,
+static void add_recipient(struct confirm *question, struct fanout_call *call,
 			  const struct peerid *holder)
 {
 	if (buf_append(&call->peers, holder, sizeof(*holder)) < 0)
@@ -223,7 +223,7 @@ static void add_recipient(struct confirm *question, struct survey_call *call,
 
 /* Starts @call, unless it has no recipients. @r is the result of encoding its argument. The caller
  * must have a wait of its own in confirms.open, because the answers may arrive at once. */
-static void start_call(struct confirm *question, struct survey_call *call, int r)
+static void start_call(struct confirm *question, struct fanout_call *call, int r)
 {
 	const size_t n = call->peers.len / sizeof(struct peerid);
 
@@ -231,13 +231,13 @@ static void start_call(struct confirm *question, struct survey_call *call, int r
 	call->arg = question;
 	call->asks_unresponsive = question->all->asks_unresponsive;
 	question->all->open++;
-	if (survey_start(question->all->cluster->surveys, call, n > 0 ? r : -ENOENT) == 0)
+	if (fanout_start(question->all->cluster->fanouts, call, n > 0 ? r : -ENOENT) == 0)
 		return;
 	question->all->open--;
 	question->missing += n;
 }
 
-static void ask_status(struct confirm *question, struct survey_call *call)
+static void ask_status(struct confirm *question, struct fanout_call *call)
 {
 	call->method = "Status";
 	call->done = on_answers;
@@ -246,10 +246,10 @@ static void ask_status(struct confirm *question, struct survey_call *call)
 
 /* Only a holder that does not know the method is asked for its status. After any other failure, the
  * holder may be able to check its copy, so its word does not suffice. */
-static void on_check_answers(void *arg, struct survey_peer *peers, size_t n)
+static void on_check_answers(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct confirm *question = arg;
-	struct survey_call status = { 0 };
+	struct fanout_call status = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
 		if (peers[i].lacks_method)
@@ -261,14 +261,14 @@ static void on_check_answers(void *arg, struct survey_peer *peers, size_t n)
 	end_wait(question->all);
 }
 
-static void ask_check(struct confirm *question, struct survey_call *call)
+static void ask_check(struct confirm *question, struct fanout_call *call)
 {
 	const int64_t age_ns = clock_now_ns() - question->since_ns;
 	struct rpc_check request = { .age_ms = age_ns > 0 ? (uint64_t)(age_ns / NS_PER_MS) : 0 };
 
 	cid_copy(&request.cid, &question->cid);
 	call->method = "Check";
-	call->ms = SURVEY_MS + OWN_CHECK_WAIT_MS;
+	call->ms = FANOUT_MS + OWN_CHECK_WAIT_MS;
 	call->done = on_check_answers;
 	start_call(question, call, rpc_check_encode(&request, &call->argument));
 }
@@ -282,7 +282,7 @@ static void note_program(void *arg, const struct member *member)
 static void ask_holders(struct confirm *question)
 {
 	struct cluster *cluster = question->all->cluster;
-	struct survey_call check = { 0 }, status = { 0 };
+	struct fanout_call check = { 0 }, status = { 0 };
 
 	for (size_t i = 0; question->pinned < question->needed && i < question->n_holders; i++) {
 		const struct peerid *holder = &question->holders[i];

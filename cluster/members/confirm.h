@@ -87,7 +87,7 @@ struct confirm {
 struct confirms {
 	struct confirm v[CONFIRMS_MAX];
 	size_t n;
-	bool asks_unresponsive; /* holders that have timed out lately are asked too (survey.h) */
+	bool asks_unresponsive; /* holders that have timed out lately are asked too (fanout.h) */
 	/* The owner must set this if a query has a confirm.since_ns. It outlives the batch. */
 	struct confirm_times *times;
 

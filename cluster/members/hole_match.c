@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/block_query.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/own_supply.h"
-#include "cluster/members/supply.h"
-#include "cluster/members/survey.h"
 #include "ipfs/walk/walk.h"
 #include "store/holes.h"
 #include "store/status.h"
@@ -87,8 +87,8 @@ static void on_searched(void *arg, const uint8_t *supplies, size_t n)
 	if (has_one && is_own(match))
 		tracker_retry_holes(match->cluster->tracker);
 	else if (has_one)
-		supply_send_news(match->cluster, &match->holder,
-				 &(struct rpc_holes_request){ .has_news = true });
+		block_query_send_news(match->cluster, &match->holder,
+				      &(struct rpc_holes_request){ .has_news = true });
 	for (size_t i = 0; i < n; i++)
 		lacks_all &= supply_denies(supplies[i]);
 	match->request.first += n;
@@ -122,12 +122,12 @@ static void take_page(struct match *match, int r, const struct rpc_holes_reply *
 		end_match(match, false);
 }
 
-static void on_answer(void *arg, struct survey_peer *holder, size_t n)
+static void on_answer(void *arg, struct fanout_peer *holder, size_t n)
 {
 	struct rpc_holes_reply page = { .is_usable = false };
 	int r = -EIO;
 
-	if (holder->end == SURVEY_ANSWERED)
+	if (holder->end == FANOUT_ANSWERED)
 		r = rpc_holes_reply_decode(holder->answer.data, holder->answer.len, &page);
 	take_page(arg, r, &page);
 }
@@ -145,7 +145,7 @@ static void get_own_page(struct match *match)
 
 static void get_page(struct match *match)
 {
-	struct survey_call call = { .done = on_answer, .arg = match };
+	struct fanout_call call = { .done = on_answer, .arg = match };
 	int r;
 
 	if (is_own(match)) {
@@ -155,7 +155,7 @@ static void get_page(struct match *match)
 	r = match->cluster->closing
 		? -ECANCELED
 		: buf_append(&call.peers, &match->holder, sizeof(match->holder));
-	if (supply_start_call(match->cluster, &call, &match->request, r) < 0)
+	if (block_query_start_call(match->cluster, &call, &match->request, r) < 0)
 		end_match(match, false);
 }
 

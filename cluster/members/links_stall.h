@@ -6,7 +6,7 @@
  *
  * While a pin waits for content, this module compares the bytes that Kubo has received from each
  * member before and after a pause. If a member has sent almost nothing, but reports a waiting pin
- * as `pinned` or has offered a block that a fetch waits for (supply.h), the module sets
+ * as `pinned` or has offered a block that a fetch waits for (block_query.h), the module sets
  * member_link.is_stalled. links_kubo.c then closes the connection and dials again. One member is
  * checked at a time, and at most one in a second.
  *

@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/members_internal.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/peer_add.h"
 #include "cluster/members/peer_names.h"
-#include "cluster/members/survey.h"
 #include "net/host/host.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -74,10 +74,10 @@ static void peer_invite_answer(struct cluster_request *rq, json_t *id)
 	json_decref(id);
 }
 
-static void peer_invite_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void peer_invite_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
-	bool refused = peers[0].end == SURVEY_FORBIDDEN;
+	bool refused = peers[0].end == FANOUT_FORBIDDEN;
 	int r = 0;
 
 	if (peers[0].answer.len > 0)
@@ -93,7 +93,7 @@ static void peer_invite_on_done(void *arg, struct survey_peer *peers, size_t n)
 		    "the peer is in crdt mode, or its version of pinfs cannot be added from "
 		    "here: restart it in raft mode with --bootstrap and the address of this "
 		    "peer");
-	else if (peers[0].end == SURVEY_FAILED)
+	else if (peers[0].end == FANOUT_FAILED)
 		r = err_set(&rq->error, -EREMOTEIO, "the peer could not join this cluster: %s",
 			    peers[0].error);
 	else if (rq->answer.len == 0)
@@ -105,13 +105,13 @@ static void peer_invite_on_done(void *arg, struct survey_peer *peers, size_t n)
  * an empty peer may leave its own cluster. */
 static void peer_invite(struct cluster_request *rq, const struct peerid *peer)
 {
-	struct survey_call call = { "Cluster", "Join", .ms = INVITE_MS, .done = peer_invite_on_done,
+	struct fanout_call call = { "Cluster", "Join", .ms = INVITE_MS, .done = peer_invite_on_done,
 				    .arg = rq };
 	int r = rpc_empty_encode(&call.argument);
 
 	if (r == 0)
 		r = buf_append(&call.peers, peer, sizeof(*peer));
-	r = survey_start(rq->cluster->surveys, &call, r);
+	r = fanout_start(rq->cluster->fanouts, &call, r);
 	if (r < 0)
 		request_end_audited(rq, "peer_add", "address", rq->peer_add.address, r);
 }

@@ -5,9 +5,9 @@
 
 #include "cluster/context/context.h"
 #include "cluster/context/peer_list.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/others.h"
-#include "cluster/members/survey.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
@@ -47,26 +47,26 @@ void trust_forget(struct cluster *cluster, const struct peerid *peer)
 	pthread_mutex_unlock(&cluster->lock);
 }
 
-static void trust_on_answer(void *arg, struct survey_peer *peer, size_t n)
+static void trust_on_answer(void *arg, struct fanout_peer *peer, size_t n)
 {
 	struct cluster *cluster = arg;
 	struct peer_entry *entry;
 
-	if (peer->end == SURVEY_FAILED) { /* asked again with its next ID */
+	if (peer->end == FANOUT_FAILED) { /* asked again with its next ID */
 		trust_forget(cluster, &peer->peer);
 		return;
 	}
 	pthread_mutex_lock(&cluster->lock);
 	entry = peer_list_find(&cluster->trust->asked, &peer->peer);
 	if (entry)
-		entry->number = peer->end == SURVEY_FORBIDDEN;
+		entry->number = peer->end == FANOUT_FORBIDDEN;
 	pthread_mutex_unlock(&cluster->lock);
 }
 
 /* A follower changes nothing, and in raft mode all members trust each other. */
 void trust_ask(struct cluster *cluster, const struct peerid *peer)
 {
-	struct survey_call call = { .service = "IPFSConnector",
+	struct fanout_call call = { .service = "IPFSConnector",
 				    .method = "RepoStat",
 				    .ms = ANSWER_MS,
 				    .done = trust_on_answer,
@@ -85,7 +85,7 @@ void trust_ask(struct cluster *cluster, const struct peerid *peer)
 		r = buf_append(&call.peers, peer, sizeof(*peer));
 	if (r == 0)
 		r = rpc_empty_encode(&call.argument);
-	if (survey_start(cluster->surveys, &call, r) < 0)
+	if (fanout_start(cluster->fanouts, &call, r) < 0)
 		trust_forget(cluster, peer);
 }
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "cluster/context/context.h"
-#include "cluster/members/survey.h"
+#include "cluster/members/fanout.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/go_peers.h"
 #include "tracker/tracker.h"
@@ -36,7 +36,7 @@ static void copies_add(struct copies *copies, const struct peerid *peer, const u
 	copies->v[copies->n++].present = present;
 }
 
-static void on_filter(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
+static void on_filter(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
 {
 	struct rpc_node filter;
 
@@ -44,19 +44,19 @@ static void on_filter(void *arg, struct survey_peer *peer, const uint8_t *data, 
 		copies_add(arg, &peer->peer, filter.data, filter.len);
 }
 
-static void copies_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void copies_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct copies *copies = arg;
 
 	copies->is_unanswered = n > 0;
 	for (size_t i = 0; i < n; i++)
-		copies->is_unanswered &= peers[i].end == SURVEY_FAILED && !peers[i].lacks_method;
+		copies->is_unanswered &= peers[i].end == FANOUT_FAILED && !peers[i].lacks_method;
 	copies->done(copies->arg, copies);
 }
 
 void copies_ask(struct cluster *cluster, void (*done)(void *arg, struct copies *ret), void *arg)
 {
-	struct survey_call call = { "PinTracker", "Present", .ms = ANSWER_MS, .value = on_filter,
+	struct fanout_call call = { "PinTracker", "Present", .ms = ANSWER_MS, .value = on_filter,
 				    .done = copies_on_done };
 	struct copies *copies = calloc(1, sizeof(*copies));
 	struct candidates_view *view = NULL;
@@ -77,7 +77,7 @@ void copies_ask(struct cluster *cluster, void (*done)(void *arg, struct copies *
 		copies->done = done;
 		copies->arg = arg;
 		call.arg = copies;
-		r = survey_start(cluster->surveys, &call, r);
+		r = fanout_start(cluster->fanouts, &call, r);
 	}
 	if (r < 0)
 		done(arg, copies);

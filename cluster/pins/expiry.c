@@ -155,7 +155,7 @@ static int64_t unheard_time_ns(struct cluster *cluster, int64_t now_ns)
 }
 
 /* A member that is cut off for longer misses changes: the others may extend pins meanwhile. */
-static bool is_heard(const struct cluster *cluster, int64_t now_ns)
+static bool has_remote_damage(const struct cluster *cluster, int64_t now_ns)
 {
 	int64_t ping_ms = (informer_ping_end_ns(cluster->opt.config) - now_ns) / NS_PER_MS;
 
@@ -168,7 +168,7 @@ static int64_t cluster_time_s(struct cluster *cluster)
 	bool heard;
 
 	update_clocks(cluster);
-	heard = is_heard(cluster, now);
+	heard = has_remote_damage(cluster, now);
 	ahead = clocks_ahead_ns(&cluster->expiry->clocks, now, clock_boot_ms());
 	ahead_s = ahead / NS_PER_S;
 	if (ahead_s > 0 && atomic_load(&cluster->expiry->ahead_s) == 0)

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/members.h"
-#include "cluster/members/survey.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/dismissals.h"
 #include "store/lost.h"
@@ -76,13 +76,13 @@ static void on_restored(struct store_batch *batch, int status)
 	work_end(repairs->cluster);
 }
 
-static void on_answers(void *arg, struct survey_peer *peers, size_t n)
+static void on_answers(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct repairs *repairs = arg;
 
 	repairs->is_busy = false;
 	for (size_t i = 0; i < n && !repairs->cluster->closing; i++)
-		if (peers[i].end == SURVEY_ANSWERED &&
+		if (peers[i].end == FANOUT_ANSWERED &&
 		    buf_append(&repairs->answers[i], peers[i].answer.data, peers[i].answer.len) ==
 			0)
 			repairs->is_busy = true;
@@ -102,7 +102,7 @@ static bool add_peer(void *arg, const struct member *member)
 
 static void ask(struct repairs *repairs)
 {
-	struct survey_call call = { .service = "Cluster",
+	struct fanout_call call = { .service = "Cluster",
 				    .method = "PinValue",
 				    .peers = BUF_INIT(ASKED_MAX * sizeof(struct peerid)),
 				    .done = on_answers,
@@ -114,7 +114,7 @@ static void ask(struct repairs *repairs)
 		return;
 	}
 	repairs->is_busy = true;
-	if (survey_start(repairs->cluster->surveys, &call,
+	if (fanout_start(repairs->cluster->fanouts, &call,
 			 rpc_cid_encode(&repairs->pin.cid, &call.argument)) < 0)
 		repairs->is_busy = false;
 }

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
-#include "cluster/members/survey.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
@@ -31,7 +31,7 @@ struct status_query {
 	struct cluster_replies *replies;
 	struct buf peers; /* struct peerid: this peer is the first one */
 	int status;
-	size_t open;                      /* Number of pending surveys. */
+	size_t open;                      /* Number of pending fan-outs. */
 	struct tracker_recovery recovery; /* Retries this peer's failed pins. */
 
 	/* The remaining fields are used only by a query for given CIDs. */
@@ -79,7 +79,7 @@ static void finish(struct status_query *query, int status)
 
 /* ---- the other members ---- */
 
-static void on_value(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
+static void on_value(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
 	struct status_query *query = arg;
@@ -96,16 +96,16 @@ static void on_value(void *arg, struct survey_peer *peer, const uint8_t *data, s
 	bump_free_all(bump.chunks);
 }
 
-static void note_ends(struct status_query *query, const struct survey_peer *peers, size_t n)
+static void note_ends(struct status_query *query, const struct fanout_peer *peers, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (peers[i].end == SURVEY_FAILED)
+		if (peers[i].end == FANOUT_FAILED)
 			replies_fail(query->replies, &peers[i].peer, peers[i].error);
-		else if (peers[i].end == SURVEY_FORBIDDEN)
+		else if (peers[i].end == FANOUT_FORBIDDEN)
 			replies_drop(query->replies, &peers[i].peer);
 }
 
-static void on_done(void *arg, struct survey_peer *peers, size_t n)
+static void on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct status_query *query = arg;
 
@@ -137,7 +137,7 @@ static void ask_group(struct status_query *query, bool with_lost)
 	const uint32_t filter =
 	    query->wanted.filter | (with_lost ? status_bit(STATUS_UNEXPECTEDLY_UNPINNED) : 0);
 	bool recovers = query->rq->verb == CLUSTER_RECOVER_ALL;
-	struct survey_call call = { .service = recovers ? "Cluster" : "PinTracker",
+	struct fanout_call call = { .service = recovers ? "Cluster" : "PinTracker",
 				    .method = recovers ? "RecoverAllLocal" : "StatusAll",
 				    .ms = ANSWER_MS,
 				    .value = on_value,
@@ -148,7 +148,7 @@ static void ask_group(struct status_query *query, bool with_lost)
 	for (size_t i = 1; r == 0 && i < query->peers.len / sizeof(*peers); i++)
 		if (lists_lost_copies(query, &peers[i]) == with_lost)
 			r = buf_append(&call.peers, &peers[i], sizeof(*peers));
-	r = survey_start(query->rq->cluster->surveys, &call, r);
+	r = fanout_start(query->rq->cluster->fanouts, &call, r);
 	if (r < 0) {
 		query->status = r;
 		on_done(query, NULL, 0);
@@ -199,12 +199,12 @@ static int add_holders(struct status_query *query)
 	return r == -ENOENT ? 0 : r;
 }
 
-static void on_pin_done(void *arg, struct survey_peer *peers, size_t n);
+static void on_pin_done(void *arg, struct fanout_peer *peers, size_t n);
 
 static int ask_for_pin(struct status_query *query, const struct cid *cid)
 {
 	const struct peerid *peers = (const void *)query->peers.data;
-	struct survey_call call = { "PinTracker", "Status", .done = on_pin_done, .arg = query };
+	struct fanout_call call = { "PinTracker", "Status", .done = on_pin_done, .arg = query };
 	struct pin pin;
 	bool pinned;
 	int r;
@@ -226,7 +226,7 @@ static int ask_for_pin(struct status_query *query, const struct cid *cid)
 	if (r == 0)
 		r = rpc_cid_encode(cid, &call.argument);
 	query->open++;
-	r = survey_start(query->rq->cluster->surveys, &call, r);
+	r = fanout_start(query->rq->cluster->fanouts, &call, r);
 	query->open -= r < 0;
 	return r;
 }
@@ -241,7 +241,7 @@ static void ask_for_pins(struct status_query *query)
 		int r = ask_for_pin(query, &query->wanted.cids[query->next]);
 
 		if (r == -EAGAIN && query->open > 0)
-			break; /* Too many surveys are running; on_pin_done retries. */
+			break; /* Too many fan-outs are running; on_pin_done retries. */
 		query->next++;
 		query->status = r;
 	}
@@ -250,12 +250,12 @@ static void ask_for_pins(struct status_query *query)
 		finish(query, query->status);
 }
 
-static void on_pin_done(void *arg, struct survey_peer *peers, size_t n)
+static void on_pin_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct status_query *query = arg;
 
 	for (size_t i = 0; i < n; i++)
-		if (peers[i].end == SURVEY_ANSWERED)
+		if (peers[i].end == FANOUT_ANSWERED)
 			on_value(query, &peers[i], peers[i].answer.data, peers[i].answer.len);
 	note_ends(query, peers, n);
 	query->open--;

@@ -7,11 +7,11 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/members.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/peer_names.h"
-#include "cluster/members/survey.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
@@ -86,7 +86,7 @@ static int put_error(struct cluster_request *rq, const struct peerid *peer,
 	return r;
 }
 
-static void errors_on_value(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
+static void errors_on_value(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
 	struct cluster_request *rq = arg;
@@ -102,11 +102,11 @@ static void errors_on_value(void *arg, struct survey_peer *peer, const uint8_t *
 	}
 	bump_free_all(bump.chunks);
 	if (missing && full)
-		survey_enough(peer);
+		fanout_enough(peer);
 }
 
 /* Returns the text for errors_result.members_json, or NULL if memory is short. */
-static char *describe_members(const struct cluster *cluster, const struct survey_peer *peers,
+static char *describe_members(const struct cluster *cluster, const struct fanout_peer *peers,
 			      size_t n)
 {
 	json_t *answered = json_array(), *silent = json_array(), *reasons = json_object(), *all;
@@ -114,14 +114,14 @@ static char *describe_members(const struct cluster *cluster, const struct survey
 
 	json_array_append_new(answered, json_string(peerid_text(&cluster->opt.self).s));
 	for (size_t i = 0; i < n; i++) {
-		const char *why = peers[i].end == SURVEY_FORBIDDEN
+		const char *why = peers[i].end == FANOUT_FORBIDDEN
 				      ? "the peer does not trust this one and refuses to answer"
 				      : peers[i].error;
 		const struct peerid_text id = peerid_text(&peers[i].peer);
 
-		json_array_append_new(peers[i].end == SURVEY_ANSWERED ? answered : silent,
+		json_array_append_new(peers[i].end == FANOUT_ANSWERED ? answered : silent,
 				      json_string(id.s));
-		if (peers[i].end != SURVEY_ANSWERED)
+		if (peers[i].end != FANOUT_ANSWERED)
 			json_object_set_new(reasons, id.s,
 					    json_stringn(why, utf8_span(why, strlen(why))));
 	}
@@ -133,11 +133,11 @@ static char *describe_members(const struct cluster *cluster, const struct survey
 }
 
 /* Returns the error for a line about @member as a whole, or NULL if it needs none. */
-static const char *member_error(const struct cluster_request *rq, const struct survey_peer *member)
+static const char *member_error(const struct cluster_request *rq, const struct fanout_peer *member)
 {
 	struct holder_facts facts;
 
-	if (member->end == SURVEY_FAILED)
+	if (member->end == FANOUT_FAILED)
 		return cluster_away_until(rq->cluster, &member->peer) ||
 			       cluster_declines_all(rq->cluster, &member->peer)
 			   ? NULL
@@ -147,7 +147,7 @@ static const char *member_error(const struct cluster_request *rq, const struct s
 	return copy_doubt(&facts);
 }
 
-static void errors_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void errors_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
 	int r = 0;
@@ -175,12 +175,12 @@ void errors_ask_start(struct cluster_request *rq)
 				     ? status_bit(STATUS_PIN_QUEUED) | status_bit(STATUS_PINNING) |
 					   status_bit(STATUS_UNEXPECTEDLY_UNPINNED)
 				     : status_bit(STATUS_UNPIN_ERROR));
-	struct survey_call call = { "PinTracker", "StatusAll", .done = errors_on_done,
+	struct fanout_call call = { "PinTracker", "StatusAll", .done = errors_on_done,
 				    .value = errors_on_value, .arg = rq };
 	int r;
 
 	ask_add_members(rq->cluster, &call.peers);
-	r = survey_start(rq->cluster->surveys, &call, rpc_filter_encode(filter, &call.argument));
+	r = fanout_start(rq->cluster->fanouts, &call, rpc_filter_encode(filter, &call.argument));
 	if (r < 0)
 		request_end(rq, r);
 }
@@ -204,14 +204,14 @@ void missing_ask_start(struct cluster_request *rq)
  * fails only if no member could be asked. Source: ipfs-cluster 1.1.6 cluster.go, Recover and
  * globalPinInfoCid ---- */
 
-static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void recover_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
-	const struct survey_peer *failed = NULL;
+	const struct fanout_peer *failed = NULL;
 	int r = 0;
 
 	for (size_t i = 0; i < n; i++)
-		if (peers[i].end == SURVEY_ANSWERED)
+		if (peers[i].end == FANOUT_ANSWERED)
 			rq->recover.is_retried = true;
 		else
 			failed = &peers[i];
@@ -240,7 +240,7 @@ static int add_additional_holders(struct cluster *cluster, const struct pin *pin
 }
 
 /* Retries the pin here, and adds its other holders to the call. */
-static int recover_here(struct cluster_request *rq, struct survey_call *call)
+static int recover_here(struct cluster_request *rq, struct fanout_call *call)
 {
 	const struct cid *cid = &rq->recover.cid;
 	struct cluster *cluster = rq->cluster;
@@ -271,12 +271,12 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 
 void recover_ask_start(struct cluster_request *rq)
 {
-	struct survey_call call = { "PinTracker", "Recover", .done = recover_on_done, .arg = rq };
+	struct fanout_call call = { "PinTracker", "Recover", .done = recover_on_done, .arg = rq };
 	int r = recover_here(rq, &call);
 
 	if (r == 0)
 		r = rpc_cid_encode(&rq->recover.cid, &call.argument);
-	r = survey_start(rq->cluster->surveys, &call, r);
+	r = fanout_start(rq->cluster->fanouts, &call, r);
 	if (r < 0)
 		request_end(rq, r);
 }
@@ -330,18 +330,18 @@ static void gc_end_peer(struct global_gc *collection, const struct pin_text *err
 
 static void gc_next(struct global_gc *collection);
 
-static void gc_on_done(void *arg, struct survey_peer *peer, size_t n)
+static void gc_on_done(void *arg, struct fanout_peer *peer, size_t n)
 {
 	struct bump bump = { .left = GC_MEMORY_MAX };
 	struct global_gc *collection = arg;
 	struct rpc_repo_gc result = { 0 };
 	struct err e = { 0 };
 
-	if (peer->end == SURVEY_FORBIDDEN) { /* ipfs-cluster-service omits such a peer too. */
+	if (peer->end == FANOUT_FORBIDDEN) { /* ipfs-cluster-service omits such a peer too. */
 		gc_next(collection);
 		return;
 	}
-	if (peer->end == SURVEY_FAILED)
+	if (peer->end == FANOUT_FAILED)
 		result.error = (struct pin_text){ peer->error, strlen(peer->error) };
 	else if (rpc_repo_gc_decode(peer->answer.data, peer->answer.len, &bump, &result, &e) < 0)
 		result = (struct rpc_repo_gc){ .error = { e.msg, strlen(e.msg) } };
@@ -372,7 +372,7 @@ static void gc_end(struct global_gc *collection, int status)
 static int gc_call_next_member(struct global_gc *collection)
 {
 	struct cluster *cluster = collection->rq->cluster;
-	struct survey_call call = { "Cluster", "RepoGCLocal",
+	struct fanout_call call = { "Cluster", "RepoGCLocal",
 				    .ms = (uint64_t)cluster->opt.kubo_config->repogc_timeout_ms,
 				    .done = gc_on_done, .arg = collection };
 	int r =
@@ -381,7 +381,7 @@ static int gc_call_next_member(struct global_gc *collection)
 	collection->at += sizeof(struct peerid);
 	if (r == 0)
 		r = rpc_empty_encode(&call.argument);
-	return survey_start(cluster->surveys, &call, r);
+	return fanout_start(cluster->fanouts, &call, r);
 }
 
 static void gc_next(struct global_gc *collection)
@@ -448,7 +448,7 @@ static uint64_t add_up(uint64_t a, uint64_t b)
 	return a > INT64_MAX || b > INT64_MAX - a ? INT64_MAX : a + b;
 }
 
-static void repo_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void repo_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
 	struct rpc_repo_stat sum = { 0 }, one;
@@ -475,11 +475,11 @@ static void repo_on_done(void *arg, struct survey_peer *peers, size_t n)
 
 void repo_ask_start(struct cluster_request *rq)
 {
-	struct survey_call call = { "IPFSConnector", "RepoStat", .ms = rq->repo_stat.timeout_ms,
+	struct fanout_call call = { "IPFSConnector", "RepoStat", .ms = rq->repo_stat.timeout_ms,
 				    .done = repo_on_done, .arg = rq };
 
 	ask_add_members(rq->cluster, &call.peers);
-	if (survey_start(rq->cluster->surveys, &call, rpc_empty_encode(&call.argument)) < 0)
+	if (fanout_start(rq->cluster->fanouts, &call, rpc_empty_encode(&call.argument)) < 0)
 		repo_on_done(rq, NULL, 0);
 }
 
@@ -528,7 +528,7 @@ static void graph_add(struct graph_query *query, const struct peerid *member,
 	json_decref(list);
 }
 
-static void graph_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void graph_on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		struct bump bump = { .left = GRAPH_MEMORY_MAX };
@@ -558,7 +558,7 @@ static void graph_on_own(void *arg, int status, const struct peerid *nodes, size
 void graph_ask_start(struct cluster_request *rq)
 {
 	struct graph_query *query = calloc(1, sizeof(*query));
-	struct survey_call call = { "IPFSConnector", "SwarmPeers", .done = graph_on_done,
+	struct fanout_call call = { "IPFSConnector", "SwarmPeers", .done = graph_on_done,
 				    .arg = query };
 	struct cluster *cluster = rq->cluster;
 	struct tracker_kubo kubo = { 0 };
@@ -586,7 +586,7 @@ void graph_ask_start(struct cluster_request *rq)
 		    !peerid_equal(&member, &cluster->opt.self))
 			buf_append(&call.peers, &member, sizeof(member));
 	}
-	if (survey_start(cluster->surveys, &call, rpc_empty_encode(&call.argument)) < 0)
+	if (fanout_start(cluster->fanouts, &call, rpc_empty_encode(&call.argument)) < 0)
 		graph_close(query);
 	graph_close(query);
 }

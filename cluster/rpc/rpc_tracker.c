@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/damage/bulletins.h"
-#include "cluster/damage/verdicts.h"
+#include "cluster/damage/availability.h"
+#include "cluster/damage/damage_reports.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/hole_match.h"
@@ -175,14 +175,14 @@ void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, 
 		answer_check(check, r == 1);
 }
 
-/* ---- Holes: see supply.h, hole_match.h and bulletins.h ---- */
+/* ---- Holes: see block_query.h, hole_match.h and damage_reports.h ---- */
 
 struct holes_call {
 	struct rpc_wait wait;
 	struct cluster *cluster;
 	struct cid copy;
 	uint64_t first;
-	bool wants_bulletin;
+	bool wants_damage_report;
 };
 
 static void answer_holes(void *arg, const uint8_t *supplies, size_t n)
@@ -194,8 +194,8 @@ static void answer_holes(void *arg, const uint8_t *supplies, size_t n)
 
 	if (cid_defined(&holes->copy) && !cluster_own_facts(holes->cluster).doubts_kubo)
 		r = hole_match_read_page(holes->cluster, &holes->copy, holes->first, &page, &reply);
-	if (holes->wants_bulletin)
-		bulletins_answer(verdicts_bulletins(holes->cluster), &reply);
+	if (holes->wants_damage_report)
+		damage_reports_answer(availability_damage_reports(holes->cluster), &reply);
 	if (holes->wait.call)
 		rpc_answer(holes->wait.call, r < 0 ? r : rpc_holes_reply_encode(&reply, &out),
 			   &out);
@@ -216,15 +216,16 @@ void rpc_tracker_holes(void *arg, struct gorpc_call *call, const uint8_t *data, 
 		return;
 	}
 	if (request.has_news)
-		verdicts_note_news(server->cluster);
-	if (request.bulletin_digest != 0)
-		bulletins_note_digest(verdicts_bulletins(server->cluster), request.bulletin_digest);
+		availability_note_news(server->cluster);
+	if (request.damage_report_digest != 0)
+		damage_reports_note_digest(availability_damage_reports(server->cluster),
+					   request.damage_report_digest);
 	holes = rpc_new(call, sizeof(*holes));
 	if (!holes)
 		return;
 	holes->cluster = server->cluster;
 	holes->first = request.first;
-	holes->wants_bulletin = request.wants_bulletin;
+	holes->wants_damage_report = request.wants_damage_report;
 	cid_copy(&holes->copy, &request.copy);
 	r = own_supply_start(server->cluster, request.blocks, OWN_SUPPLY_EACH, answer_holes, holes);
 	if (r == 0) {

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
-#include "cluster/members/survey.h"
 #include "cluster/rpc/samples.h"
 #include "cluster/safety/catch_up.h"
 #include "types/rpc_types.h"
@@ -23,9 +23,9 @@
  * shorter than PACE_REST_MS, so that a resting peer checks at each tick. */
 #define REPEAT_MS timer_ms("copies_check", 9000)
 #define REPEAT_PER_MEMBER_MS 500
-/* The timeout if nobody waits. It is below SURVEY_MS, so that it makes no other survey skip a
+/* The timeout if nobody waits. It is below FANOUT_MS, so that it makes no other fan-out skip a
  * member. */
-#define UNAWAITED_MS (SURVEY_MS - 1000)
+#define UNAWAITED_MS (FANOUT_MS - 1000)
 
 struct finding {
 	struct peerid peer;
@@ -65,7 +65,7 @@ struct spot_check {
 		struct spot_check *check;
 		size_t sample;
 	} questions[SAMPLES_MAX];
-	size_t open; /* the number of unfinished surveys, plus one while surveys are started */
+	size_t open; /* the number of unfinished fan-outs, plus one while fan-outs are started */
 	int status;
 };
 
@@ -159,7 +159,7 @@ static void take_status(struct finding *finding, const struct sample *sample, bo
 		finding->facts.lag = lag;
 }
 
-static void on_statuses(void *arg, struct survey_peer *peers, size_t n)
+static void on_statuses(void *arg, struct fanout_peer *peers, size_t n)
 {
 	const struct question *question = arg;
 	struct spot_check *check = question->check;
@@ -171,21 +171,21 @@ static void on_statuses(void *arg, struct survey_peer *peers, size_t n)
 		struct bump bump = { .left = ANSWER_MEMORY_MAX };
 		struct rpc_pin_info info;
 
-		if (peers[i].end == SURVEY_ANSWERED &&
+		if (peers[i].end == FANOUT_ANSWERED &&
 		    rpc_pin_info_decode_state(answer->data, answer->len, &bump, &info, NULL) == 0)
 			take_status(finding, &check->samples.v[question->sample],
 				    held >> question->sample & 1, &info);
 		else
 			finding->facts.is_silent = true;
 		/* No member is meant to trust a follower. */
-		if (peers[i].end == SURVEY_FORBIDDEN && check->cluster->opt.config->follower_mode)
+		if (peers[i].end == FANOUT_FORBIDDEN && check->cluster->opt.config->follower_mode)
 			finding->matters = false;
 		bump_free_all(bump.chunks);
 	}
 	end_survey(check);
 }
 
-static void on_id(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
+static void on_id(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
 {
 	const struct spot_check *check = arg;
 	struct finding *finding = find(&check->found, &peer->peer);
@@ -199,7 +199,7 @@ static void on_id(void *arg, struct survey_peer *peer, const uint8_t *data, size
 	bump_free_all(bump.chunks);
 }
 
-static void on_ids(void *arg, struct survey_peer *peers, size_t n)
+static void on_ids(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct spot_check *check = arg;
 
@@ -215,11 +215,11 @@ static void on_ids(void *arg, struct survey_peer *peers, size_t n)
 /* ---- asking ---- */
 
 /* @r is the result of filling @call. */
-static void start_survey(struct spot_check *check, struct survey_call *call, int r)
+static void start_survey(struct spot_check *check, struct fanout_call *call, int r)
 {
-	call->ms = check->waiters.len > 0 ? SURVEY_MS : UNAWAITED_MS;
+	call->ms = check->waiters.len > 0 ? FANOUT_MS : UNAWAITED_MS;
 	check->open++;
-	r = survey_start(check->cluster->surveys, call, r);
+	r = fanout_start(check->cluster->fanouts, call, r);
 	if (r == 0)
 		return;
 	check->open--;
@@ -228,7 +228,7 @@ static void start_survey(struct spot_check *check, struct survey_call *call, int
 
 static void ask_status(struct spot_check *check, size_t sample)
 {
-	struct survey_call call = { "PinTracker", "Status", .done = on_statuses,
+	struct fanout_call call = { "PinTracker", "Status", .done = on_statuses,
 				    .arg = &check->questions[sample] };
 	int r = rpc_cid_encode(&check->samples.v[sample].cid, &call.argument);
 
@@ -243,7 +243,7 @@ static void ask_status(struct spot_check *check, size_t sample)
  * its start. */
 static void ask_ids(struct spot_check *check)
 {
-	struct survey_call call = { "Cluster", "IDStream", .done = on_ids, .value = on_id,
+	struct fanout_call call = { "Cluster", "IDStream", .done = on_ids, .value = on_id,
 				    .arg = check };
 	int r = 0;
 

@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/members.h"
-#include "cluster/members/survey.h"
 #include "types/rpc_types.h"
 #include "util/timer.h"
 
@@ -114,7 +114,7 @@ static bool are_heads_overdue(const struct cluster *cluster)
 
 /* Stores the answer of @peer so far. A peer gets its slot in complete->answers with its first
  * pin. */
-static void set_answer(struct complete *complete, struct survey_peer *peer,
+static void set_answer(struct complete *complete, struct fanout_peer *peer,
 		       enum complete_answer answer)
 {
 	enum complete_answer *slot = peer->arg;
@@ -129,7 +129,7 @@ static void set_answer(struct complete *complete, struct survey_peer *peer,
 
 /* Receives one pin of a list. The first pin shows that the list is not empty. The rest is only
  * needed while the heads of the peer are unknown. */
-static void on_pin(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
+static void on_pin(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = PIN_MEMORY_MAX };
 	const struct cluster *cluster = arg;
@@ -142,21 +142,21 @@ static void on_pin(void *arg, struct survey_peer *peer, const uint8_t *data, siz
 	set_answer(cluster->complete, peer,
 		   is_known ? COMPLETE_ANSWER_KNOWN_PINS : COMPLETE_ANSWER_UNKNOWN_PIN);
 	if (!is_known || look_up_heads(cluster, &peer->peer) != COMPLETE_HEADS_UNKNOWN)
-		survey_enough(peer);
+		fanout_enough(peer);
 }
 
-static enum complete_answer final_answer(const struct survey_peer *peer)
+static enum complete_answer final_answer(const struct fanout_peer *peer)
 {
 	const enum complete_answer *slot = peer->arg;
 
-	if (peer->end == SURVEY_FAILED)
+	if (peer->end == FANOUT_FAILED)
 		return complete_decode_error(peer->error);
 	if (slot)
 		return *slot;
-	return peer->end == SURVEY_ANSWERED ? COMPLETE_ANSWER_NO_PINS : COMPLETE_ANSWER_FORBIDDEN;
+	return peer->end == FANOUT_ANSWERED ? COMPLETE_ANSWER_NO_PINS : COMPLETE_ANSWER_FORBIDDEN;
 }
 
-static void on_all_answered(void *arg, struct survey_peer *peers, size_t n)
+static void on_all_answered(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct cluster *cluster = arg;
 	struct complete *complete = cluster->complete;
@@ -211,7 +211,7 @@ static bool is_due(struct cluster *cluster, const struct buf *peers)
 
 void complete_ask(struct cluster *cluster)
 {
-	struct survey_call call = { .service = "PinTracker",
+	struct fanout_call call = { .service = "PinTracker",
 				    .method = "StatusAll",
 				    .ms = ANSWER_MS,
 				    .peers = BUF_INIT(COMPLETE_ASKED_MAX * sizeof(struct peerid)),
@@ -232,6 +232,6 @@ void complete_ask(struct cluster *cluster)
 	complete->is_asking = is_due(cluster, &call.peers);
 	if (!complete->is_asking)
 		buf_deinit(&call.peers);
-	else if (survey_start(cluster->surveys, &call, rpc_filter_encode(0, &call.argument)) < 0)
+	else if (fanout_start(cluster->fanouts, &call, rpc_filter_encode(0, &call.argument)) < 0)
 		complete->is_asking = false;
 }

@@ -29,7 +29,7 @@
 
 /* Storing a rename removes the pin of its base, which can then no longer be salvaged. So a rename
  * waits for this time, in which the holders can publish the version that they have kept
- * (folders/merging/losses.h). */
+ * (folders/merging/salvage_search.h). */
 #define SALVAGE_MS (2 * 60 * 1000)
 
 static int ask_is_safe(const struct version_io *io, const struct cid *cid)

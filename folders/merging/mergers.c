@@ -10,7 +10,7 @@
 #include "content/overlay/stamping.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
-#include "folders/merging/losses.h"
+#include "folders/merging/salvage_search.h"
 #include "folders/merging/splits.h"
 #include "folders/versions/new_version.h"
 #include "store/holes.h"
@@ -44,7 +44,7 @@ struct mergers {
 	/* The thread that searches for losses. It has no heads, and owns the following members
 	 * while it runs. */
 	struct merger salvager;
-	struct losses losses;
+	struct salvage_search salvage_search;
 	struct candidates_view *members;
 };
 
@@ -234,7 +234,8 @@ static void run_salvager(void *arg)
 	struct mergers *mergers = arg;
 
 	pthread_setname_np(pthread_self(), "merger");
-	losses_search(&mergers->losses, mergers->salvager.folders, mergers->members, salvage_head);
+	salvage_search_run(&mergers->salvage_search, mergers->salvager.folders, mergers->members,
+			   salvage_head);
 	candidates_view_free(mergers->members);
 	atomic_store(&mergers->salvager.has_ended, true);
 }
@@ -270,9 +271,9 @@ static void tick_salvager(struct folders *folders)
 	if (atomic_load(&salvager->has_ended))
 		join(salvager);
 	if (salvager->has_thread || mergers->is_without_holes ||
-	    clock_mono_ms() < mergers->losses.search_ms)
+	    clock_mono_ms() < mergers->salvage_search.search_ms)
 		return;
-	mergers->is_without_holes = !losses_may_exist(folders);
+	mergers->is_without_holes = !salvage_search_is_needed(folders);
 	if (mergers->is_without_holes || !splits_may_salvage(folders) ||
 	    cluster_candidates(folders->cluster, &mergers->members) < 0)
 		return;
@@ -324,6 +325,6 @@ int mergers_new(struct folders *folders)
 void mergers_free(struct folders *folders)
 {
 	if (folders->mergers)
-		losses_deinit(&folders->mergers->losses);
+		salvage_search_deinit(&folders->mergers->salvage_search);
 	free(folders->mergers);
 }

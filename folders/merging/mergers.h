@@ -1,6 +1,6 @@
 /*
  * The merger threads. Each takes one merge that is due (splits.h), lets content/ merge the heads,
- * and pins the results. One more thread does the same for salvages (losses.h).
+ * and pins the results. One more thread does the same for salvages (salvage_search.h).
  *
  * Private to folders/. The functions run on the loop's thread. struct folders owns the module's
  * state.

@@ -27,9 +27,9 @@
 #include "folders/versions/remote_moves.h"
 #include "folders/versions/removed_names.h"
 #include "folders/versions/versions.h"
-#include "store/hearsay.h"
 #include "store/holes.h"
 #include "store/pinset.h"
+#include "store/remote_damage.h"
 #include "store/versions/last_versions.h"
 #include "tracker/tracker.h"
 #include "util/array.h"
@@ -233,7 +233,7 @@ static int note_remote_move(struct pass *pass, const struct store_txn *txn, uint
 
 	if (borrowed == 0)
 		return 0;
-	if (hearsay_has_copy(txn, cid) || hearsay_find_hole(txn, cid, &root) == 1)
+	if (remote_damage_has_copy(txn, cid) || remote_damage_find_hole(txn, cid, &root) == 1)
 		add_move(&pass->moves, borrowed, 0, true);
 	return buf_append(&pass->remote_moves, &move, sizeof(move));
 }

@@ -189,7 +189,7 @@ static void evict_reported(struct addrbook *book, uint64_t now_ms)
 	}
 }
 
-static int entry_make(struct addrbook *book, const struct peerid *peer, bool hearsay,
+static int entry_make(struct addrbook *book, const struct peerid *peer, bool remote_damage,
 		      uint64_t now_ms, struct entry **ret)
 {
 	struct entry *entry = addrbook_find(book, peer);
@@ -199,7 +199,7 @@ static int entry_make(struct addrbook *book, const struct peerid *peer, bool hea
 		return 0;
 	if (book->n == ADDRBOOK_PEERS_MAX)
 		expire_all(book, now_ms);
-	if (book->n == ADDRBOOK_PEERS_MAX && !hearsay)
+	if (book->n == ADDRBOOK_PEERS_MAX && !remote_damage)
 		evict_reported(book, now_ms);
 	if (book->n == ADDRBOOK_PEERS_MAX)
 		return -ENOSPC;

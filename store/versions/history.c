@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/hearsay.h"
 #include "store/pinset.h"
+#include "store/remote_damage.h"
 #include "store/versions/notes.h"
 #include "util/array.h"
 #include "util/order.h"
@@ -259,7 +259,7 @@ static bool is_lost(const struct store_txn *txn, const struct cid *root)
 {
 	struct hole_facts facts;
 
-	return hearsay_find_hole(txn, root, &facts) >= 0 && facts.is_lost;
+	return remote_damage_find_hole(txn, root, &facts) >= 0 && facts.is_lost;
 }
 
 /* Fills @resolved->heads. @vectors belong to the first @n present pins. */

@@ -121,7 +121,8 @@ static int again_holes_reply(const uint8_t *p, size_t n, struct bump *b, struct 
 	struct rpc_holes_reply reply;
 	int r = rpc_holes_reply_decode(p, n, &reply);
 
-	bulletin_is_valid((struct bulletin){ p, n }); /* Few inputs get there through a reply. */
+	damage_report_is_valid(
+	    (struct damage_report){ p, n }); /* Few inputs get there through a reply. */
 	return r < 0 ? r : rpc_holes_reply_encode(&reply, out);
 }
 

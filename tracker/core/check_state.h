@@ -17,7 +17,7 @@ struct copy_check {
 	bool is_scrub;
 	/* Kubo has just made the pin, so no earlier collection is still running. */
 	bool is_new_pin;
-	/* Kubo pins only a frame (frames.h). The check resets this if it pins the root. */
+	/* Kubo pins only a frame (partial_pin.h). The check resets this if it pins the root. */
 	bool is_framed;
 	bool is_local;      /* The check fetches nothing. */
 	bool expects_holes; /* see kubo_walk_options */

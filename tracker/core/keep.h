@@ -1,6 +1,6 @@
 /*
  * Says why this peer *keeps* a CID, which means that its Kubo must still pin it. Unpins,
- * rescues and scrubs all ask here. The reasons are computed from the pinset, the statuses, the
+ * restorations and scrubs all ask here. The reasons are computed from the pinset, the statuses, the
  * notes, the records, the parts and the unpin queue, and are not stored.
  *
  * An entry of the unpin queue only means "look again". Whoever ends a reason adds one, regardless
@@ -51,7 +51,7 @@ enum keep_reason {
 /* Exception: an attempt withdraws its provisional pin of a copy that it cannot complete. */
 #define KEEP_EXCEPT_FOR_WITHDRAWAL (KEEP_FOR_PINSET | KEEP_POSSIBLE_COPY)
 
-/* Exception: a frame takes the place of the pin of a partial copy (frames.h). */
+/* Exception: a frame takes the place of the pin of a partial copy (partial_pin.h). */
 #define KEEP_EXCEPT_FOR_FRAME (~(unsigned)(KEEP_TEMPORARY | KEEP_UNREADABLE | KEEP_ALLOCATED_ROOT))
 
 /* An incremental scan that reads the queued and failed pins, and collects the CIDs that they name

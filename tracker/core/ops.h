@@ -126,7 +126,7 @@ struct op_room {
 /* Which missing blocks a fetch passes, beside the known holes. */
 enum op_passing {
 	PASSES_NONE, /* The first one ends the fetch. */
-	/* It passes those that the members deny (mending.h), which other programs and earlier
+	/* It passes those that the members deny (repair.h), which other programs and earlier
 	 * releases do by sending nothing for pin_timeout. The version is this peer's own and new,
 	 * so a collection has probably deleted any other, and the log sends that again. */
 	PASSES_DENIED,
@@ -138,8 +138,8 @@ enum op_passing {
 struct op_holes {
 	/* These fields are set when the operation is created. */
 	enum op_passing passing;
-	bool is_partial; /* The store has a survey of the copy. */
-	bool is_heard;   /* The pin is ordinary, and a member has a partial copy of it. */
+	bool is_partial;        /* The store has a survey of the copy. */
+	bool has_remote_damage; /* The pin is ordinary, and a member has a partial copy of it. */
 	bool was_whole;
 	/* This peer may never have had some blocks, which a check would take for damage. */
 	bool needs_fetch;

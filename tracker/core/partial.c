@@ -35,7 +35,7 @@ bool partial_read(const struct store_txn *txn, const struct cid *cid, struct par
 	return false;
 }
 
-const struct cid *partial_pin(const struct partial_copy *copy)
+const struct cid *partial_pinned_cid(const struct partial_copy *copy)
 {
 	return copy->has_root_pin || !cid_defined(&copy->frame) ? &copy->cid : &copy->frame;
 }
@@ -502,7 +502,7 @@ int partial_save_whole(struct store_txn *txn, const struct cid *cid, unsigned *r
 	return *ret_change ? holes_del(txn, cid) : 0;
 }
 
-/* A rescue pins the root again, and the next check reads all blocks. */
+/* A restoration pins the root again, and the next check reads all blocks. */
 int partial_save_unprotected(struct store_txn *txn, const struct cid *cid)
 {
 	struct partial_copy copy;

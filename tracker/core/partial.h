@@ -30,9 +30,9 @@ struct tracker_partials {
 	int64_t next_summary_ms;
 
 	/* Requests to the higher parts, each of which resets its flag. */
-	bool frames_are_due, frame_checks_are_due; /* frames.h */
-	bool history_is_due;                       /* mending.h */
-	atomic_bool retries_are_due;               /* mending.h */
+	bool frames_are_due, frame_checks_are_due; /* partial_pin.h */
+	bool history_is_due;                       /* repair.h */
+	atomic_bool retries_are_due;               /* repair.h */
 };
 
 /* Frees the summary. */
@@ -58,7 +58,7 @@ bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 bool partial_read(const struct store_txn *txn, const struct cid *cid, struct partial_copy *ret);
 
 /* Returns the CID that Kubo pins for @copy: its root or its frame. */
-const struct cid *partial_pin(const struct partial_copy *copy);
+const struct cid *partial_pinned_cid(const struct partial_copy *copy);
 
 /* Returns whether this peer has had each hole of the copy of @cid. */
 bool partial_is_only_damaged(const struct store_txn *txn, const struct cid *cid);

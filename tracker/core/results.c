@@ -141,8 +141,9 @@ static int save_lost_base(struct store_txn *txn, const struct walk_base *base)
 
 	if (!partial_read(txn, &base->cid, &copy))
 		return base->is_partial ? 0 : verified_doubt(txn, &base->cid);
-	return cid_equal(partial_pin(&copy), &base->pin) ? partial_save_unprotected(txn, &base->cid)
-							 : 0;
+	return cid_equal(partial_pinned_cid(&copy), &base->pin)
+		   ? partial_save_unprotected(txn, &base->cid)
+		   : 0;
 }
 
 /* Updates the record of the copy (verified.h). A check that was overtaken by new damage proves

@@ -333,7 +333,7 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))
 		return false;
 	cid_copy(&ret->cid, cid);
-	cid_copy(&ret->pin, is_partial ? partial_pin(&copy) : cid);
+	cid_copy(&ret->pin, is_partial ? partial_pinned_cid(&copy) : cid);
 	ret->checked = is_partial ? copy.checked : verified_time(tracker, record.checked_ns);
 	ret->n_holes = copy.n_holes;
 	ret->is_partial = is_partial;

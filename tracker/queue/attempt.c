@@ -45,7 +45,7 @@ static void explain_timeout(const struct op *op, struct err *e)
 	    op->interrupt == INTERRUPT_PREEMPT ? "; retrying later with a longer timeout" : "";
 	long long waited_s = (clock_mono_ms() - op->progress_ms) / 1000;
 
-	if (op->holes.is_heard && op->holes.passing == PASSES_NONE)
+	if (op->holes.has_remote_damage && op->holes.passing == PASSES_NONE)
 		err_set(e, -ETIMEDOUT,
 			"context canceled: content not found within %lld s; another peer has lost "
 			"blocks of this pin, and this Kubo takes only a whole copy. Bring back "
@@ -75,7 +75,7 @@ static void end_attempt(struct op *op, enum status result, const char *error)
 	bool was_pinning = op->has_tried_pin;
 
 	if (result == STATUS_PINNED)
-		round_note_pinned(tracker, op->want, &op->cid);
+		reconcile_note_pinned(tracker, op->want, &op->cid);
 	/* No result will record that the fetch was interrupted. */
 	if (tracker->closing && op->has_tried_pin)
 		verified_doubt_soon(tracker, &op->cid);

@@ -25,7 +25,7 @@ static void note_unpinned(struct tracker *tracker, const char *path)
 	is_known = path && cid_parse(path, strlen(path), &cid, NULL) == 0;
 	subtrees_end_covers(&tracker->subtrees, is_known ? &cid : NULL);
 	if (watch->n_unpinned == WATCH_CIDS_MAX || !is_known)
-		round_defer(tracker);
+		reconcile_defer(tracker);
 	else
 		cid_copy(&watch->unpinned[watch->n_unpinned++], &cid);
 }
@@ -57,14 +57,14 @@ static void on_command(void *arg, const struct kubo_command *command)
 
 /* Returns whether Kubo's pin of @cid protects a copy for which no status says `pinned`: a partial
  * one, whose pin may be its frame, or one that has left the pinset. */
-static bool needs_rescue(const struct tracker *tracker, const struct store_txn *txn,
-			 const struct cid *cid)
+static bool needs_restoration(const struct tracker *tracker, const struct store_txn *txn,
+			      const struct cid *cid)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	unsigned reasons;
 
 	while (tracker->partials.n_copies > 0 && holes_next_copy(txn, &copy.cid, &copy) == 0)
-		if (cid_equal(partial_pin(&copy), cid))
+		if (cid_equal(partial_pinned_cid(&copy), cid))
 			return copy.is_surveyed || copy.has_root_pin;
 	reasons = keep_stored_reasons(tracker, txn, cid);
 	return (reasons & KEEP_AS_COPY) && !(reasons & KEEP_FOR_PINSET) &&
@@ -86,12 +86,12 @@ static void check_unpinned(struct tracker *tracker)
 		return;
 	watch->n_unpinned = 0;
 	for (unsigned i = 0; i < n; i++) {
-		has_lost_pin = has_lost_pin || needs_rescue(tracker, txn, &watch->unpinned[i]);
+		has_lost_pin = has_lost_pin || needs_restoration(tracker, txn, &watch->unpinned[i]);
 		if (pinset_find(txn, &watch->unpinned[i], &row) < 0 ||
 		    status_get(txn, row.serial, &status) < 0)
 			continue;
 		if (ops_find(tracker, false, row.serial) ||
-		    (tracker->rounds.current && status.status != STATUS_PINNED &&
+		    (tracker->reconciler.current && status.status != STATUS_PINNED &&
 		     status.status != STATUS_REMOTE))
 			cid_copy(&watch->unpinned[watch->n_unpinned++], &watch->unpinned[i]);
 		else if (status.status == STATUS_PINNED)
@@ -101,7 +101,7 @@ static void check_unpinned(struct tracker *tracker)
 	}
 	store_read_end(txn);
 	if (has_lost_pin)
-		round_request(tracker);
+		reconcile_request(tracker);
 }
 
 /* Numbers that restart again and again come from several Kubo nodes behind one address. */
@@ -128,14 +128,14 @@ static void take_answer(struct tracker *tracker, uint64_t last)
 	}
 	/* All commands that are missing in the list may be our own. */
 	if (watch->has_baseline && made > watch->n_listed && made != own)
-		round_defer(tracker);
+		reconcile_defer(tracker);
 	check_unpinned(tracker);
 	watch->seen = watch->unfinished <= last ? watch->unfinished - 1 : last;
 	watch->own_calls = watch->own_calls_now;
 	watch->poll_id = last;
 	memcpy(watch->poll_started, watch->last_started, sizeof(watch->poll_started));
 	watch->has_baseline = true;
-	round_start_deferred(tracker);
+	reconcile_start_deferred(tracker);
 }
 
 static void on_commands(void *arg, int status, uint64_t last, const struct err *e)

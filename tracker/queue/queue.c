@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "ipfs/sync_failure.h"
-#include "store/hearsay.h"
+#include "store/remote_damage.h"
 #include "tracker/tracker_internal.h"
 #include "types/hash.h"
 #include "types/versions/version_info.h"
@@ -59,7 +59,7 @@ static bool has_running_call(struct tracker *tracker, const struct cid *cid)
 	list_each_entry (struct op, op, &tracker->ops.running, link)
 		if (cid_equal(&op->cid, cid))
 			return true;
-	return rescue_has(tracker, cid) || frames_has(&tracker->frames, cid) ||
+	return restore_pins_has(tracker, cid) || partial_pin_has(&tracker->partial_pins, cid) ||
 	       recheck_is_pinning(tracker, cid);
 }
 
@@ -84,7 +84,7 @@ static enum op_passing passing_of(const struct op *op, const struct version_info
 {
 	if (op->holes.is_partial)
 		return is_automatic ? PASSES_LATE : PASSES_DENIED_OR_LATE;
-	if (op->holes.is_heard && partial_may_copy(op->tracker))
+	if (op->holes.has_remote_damage && partial_may_copy(op->tracker))
 		return PASSES_DENIED_OR_LATE;
 	if (op->folder == 0 || op->kind != OP_PIN)
 		return PASSES_NONE;
@@ -117,9 +117,10 @@ static void describe_holes(struct op *op, const struct store_txn *txn,
 				 ? !partial_is_only_damaged(txn, &op->cid)
 				 : record->is_provisional;
 	holes->is_partial = copy.is_surveyed;
-	holes->is_heard = !is_version && op->kind == OP_PIN && hearsay_has_copy(txn, &op->cid);
+	holes->has_remote_damage =
+	    !is_version && op->kind == OP_PIN && remote_damage_has_copy(txn, &op->cid);
 	holes->passing = passing_of(op, version, is_automatic);
-	if (partial_pin(&copy) == &copy.frame)
+	if (partial_pinned_cid(&copy) == &copy.frame)
 		cid_copy(&holes->frame, &copy.frame);
 	if (is_version && (!verified_has_survey(tracker, txn, &copy) || status->attempts == 0 ||
 			   (is_automatic && !op->is_present)))
@@ -155,14 +156,14 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	return op;
 }
 
-/* Returns whether Kubo may have lost its pin of a copy, and the rescue has yet to look at it. An
- * attempt would pin only a complete copy again. */
-static bool awaits_rescue(const struct op *op, const struct store_txn *txn,
-			  const struct status_row *status)
+/* Returns whether Kubo may have lost its pin of a copy, and the restoration has yet to look at it.
+ * An attempt would pin only a complete copy again. */
+static bool awaits_restoration(const struct op *op, const struct store_txn *txn,
+			       const struct status_row *status)
 {
 	struct check_record record;
 
-	if (round_has_surveyed(op->tracker) || !status_was_pinned(status))
+	if (reconcile_has_surveyed(op->tracker) || !status_was_pinned(status))
 		return false;
 	checks_get(txn, &op->cid, &record);
 	return !record.has_lost_pin && !record.is_gone;
@@ -195,7 +196,7 @@ static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn,
 		finish_without_call(tracker, &row, want);
 		return TURN_USED;
 	}
-	if (!tracker->monitor.known.up || (status.rank > 0 && !round_has_surveyed(tracker)))
+	if (!tracker->monitor.known.up || (status.rank > 0 && !reconcile_has_surveyed(tracker)))
 		return TURN_BLOCKED;
 	op = op_of_pin(tracker, txn, OP_PIN, &row, &status);
 	if (!op)
@@ -210,7 +211,7 @@ static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn,
 		turn = TURN_IN_BACKLOG;
 	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
 	else if (has_running_call(tracker, &op->cid) || admission_must_wait(op) ||
-		 awaits_rescue(op, txn, &status) ||
+		 awaits_restoration(op, txn, &status) ||
 		 (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		turn = TURN_WAITS;
 	if (turn != TURN_USED) {
@@ -324,7 +325,7 @@ void tracker_pin_put(struct tracker *tracker, uint64_t serial)
 	if (tracker->ops.n_uncommitted < 2 * UNCOMMITTED_MAX)
 		finish_without_call(tracker, &row, want);
 	else
-		round_request(tracker);
+		reconcile_request(tracker);
 out:
 	store_read_end(txn);
 }
@@ -345,7 +346,8 @@ void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
 	op->is_declined = pin_state_is_declined(tracker, &tracker->pin, true);
 	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
 	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
-	if (rescue_has(tracker, &op->cid) || frames_has(&tracker->frames, &op->cid) ||
+	if (restore_pins_has(tracker, &op->cid) ||
+	    partial_pin_has(&tracker->partial_pins, &op->cid) ||
 	    (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		op_free(op);
 	else
@@ -479,7 +481,7 @@ void queue_start_next(struct tracker *tracker)
 		return; /* the next tick tries again */
 	if (tracker->monitor.known.up && !tracker_unpin_refusal(tracker))
 		start_unpins(tracker, txn);
-	if (tracker->monitor.known.up && round_has_surveyed(tracker))
+	if (tracker->monitor.known.up && reconcile_has_surveyed(tracker))
 		start_checks(tracker, txn);
 	start_first(tracker, txn, 0);
 	start_first(tracker, txn, RANK_LATE);
@@ -563,7 +565,7 @@ static void submit_due(struct tracker *tracker)
 	if (back_ms >= CLOCK_SET_MS) {
 		log_info("the clock was set back by %lld s: retrying all pins in error now",
 			 (long long)back_ms / 1000);
-		tracker_round(tracker);
+		tracker_reconcile(tracker);
 	}
 	if (queue->due_busy || !tracker->monitor.known.up || !is_retry_due(tracker))
 		return;

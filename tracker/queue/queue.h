@@ -9,7 +9,7 @@
  *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
- *     with Kubo (round.h). The versions of one folder are taken one at a time.
+ *     with Kubo (reconcile.h). The versions of one folder are taken one at a time.
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
  *   - Retries: first those of rank 2, then those of rank 3. Within a rank, the queue visits the

@@ -1,7 +1,7 @@
 /*
- * Remembers that Kubo's list of pins was lost, wholly or in part. A rescue (rescue.h) restores only
- * what this peer keeps, and not the pins and MFS files that a user has made in Kubo directly. So
- * automatic collections wait until the owner dismisses the problem.
+ * Remembers that Kubo's list of pins was lost, wholly or in part. A restoration (restore_pins.h)
+ * restores only what this peer keeps, and not the pins and MFS files that a user has made in Kubo
+ * directly. So automatic collections wait until the owner dismisses the problem.
  *
  * In a repository that pinfs has created, the file LOST_PINS_FILE exists for as long, and has the
  * time of the loss. pinfs collects no other repository by itself, so there the report ends with the
@@ -30,7 +30,7 @@ void lost_pins_locate(struct tracker *tracker, const struct path *repository);
 /* Records that Kubo has lost pins. */
 void lost_pins_note(struct tracker *tracker);
 
-/* Makes automatic collections wait for a while, because a rescue has failed. */
+/* Makes automatic collections wait for a while, because a restoration has failed. */
 void lost_pins_note_failure(struct tracker *tracker);
 
 /* Forgets a loss that was dismissed, and saves one that the disk has refused. Call it each second.

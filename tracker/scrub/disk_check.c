@@ -187,7 +187,7 @@ static void on_worked(uv_work_t *work, int cancelled)
 	check->is_working = false;
 	if (check->has_closed && !tracker->closing) {
 		scrub_note_disk_failure(tracker, true);
-		tracker_round(tracker); /* It retries the failed pins. */
+		tracker_reconcile(tracker); /* It retries the failed pins. */
 	}
 	runtime_unref(tracker);
 }

@@ -407,7 +407,7 @@ bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)
 	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
 		if (cid_equal(&recheck->cid, cid))
 			return true;
-	return frames_has(&tracker->frames, cid) || rescue_has(tracker, cid);
+	return partial_pin_has(&tracker->partial_pins, cid) || restore_pins_has(tracker, cid);
 }
 
 bool recheck_is_pinning(const struct tracker *tracker, const struct cid *cid)
@@ -515,7 +515,7 @@ static int start_request(struct tracker *tracker)
 	if (r < 0)
 		return r;
 	r = judge_copy(tracker, txn, &request->cid, request->since_ns);
-	if (r == 0 && frames_has(&tracker->frames, &request->cid))
+	if (r == 0 && partial_pin_has(&tracker->partial_pins, &request->cid))
 		r = -EAGAIN;
 	if (r == 0)
 		recheck_prepare(tracker, txn, &tracker->rechecks.requested, &tracker->pin,

@@ -161,7 +161,8 @@ static void on_state_written(struct store_batch *batch, int status)
 		scrub->is_backdating &= status == 0 && saved->has_more;
 		scrub->backdated = saved->to;
 		if (!scrub->is_backdating && saved->tracker->partials.n_copies > 0)
-			tracker_round(saved->tracker); /* Its retries read the partial copies. */
+			tracker_reconcile(
+			    saved->tracker); /* Its retries read the partial copies. */
 	}
 	scrub->n_saving--;
 	work(saved->tracker);

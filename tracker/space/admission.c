@@ -234,12 +234,13 @@ static void wake_pins(struct tracker *tracker, const struct room *room)
 	if (left < space->least)
 		space->least = left;
 	space->is_retry_due = space->has_refused && left > 0 && left > space->least + noise;
-	if (!space->is_retry_due || tracker->rounds.current || repo_space_is_collecting(tracker) ||
-	    clock_mono_ms() <
-		tracker->rounds.ended_ms + WAKE_MIN_MS + WAKE_SHARE * tracker->rounds.took_ms)
+	if (!space->is_retry_due || tracker->reconciler.current ||
+	    repo_space_is_collecting(tracker) ||
+	    clock_mono_ms() < tracker->reconciler.ended_ms + WAKE_MIN_MS +
+				  WAKE_SHARE * tracker->reconciler.took_ms)
 		return;
 	space->has_refused = space->is_retry_due = false;
-	tracker_round(tracker);
+	tracker_reconcile(tracker);
 }
 
 /* ---- the timer ---- */
@@ -259,9 +260,9 @@ void admission_enforce(struct tracker *tracker)
 	int64_t next_ms;
 
 	repo_gc_publish(tracker);
-	if (tracker->frames.has_unpinned)
+	if (tracker->partial_pins.has_unpinned)
 		repo_space_note_unpinned(tracker);
-	tracker->frames.has_unpinned = false;
+	tracker->partial_pins.has_unpinned = false;
 	list_each_entry (const struct op, op, &tracker->ops.running, link) {
 		has_watched |= op->room.limit == FETCH_WATCHED && op->state != OP_VERIFYING;
 		has_fetching |= repo_space_has_fetched(op);

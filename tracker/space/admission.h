@@ -60,6 +60,6 @@ void admission_note_pinned(const struct op *op);
 
 /* Forgets that the pin @serial has lacked space. Call it whenever the status `pinned` is stored.
  * This covers the pins for which admission_note_pinned is not called. For example, a comparison
- * with Kubo (round.h) can find a pin complete, or Kubo can complete a pin just as its call is
+ * with Kubo (reconcile.h) can find a pin complete, or Kubo can complete a pin just as its call is
  * cancelled. */
 void admission_forget_miss(struct tracker *tracker, uint64_t serial);

@@ -115,8 +115,8 @@ void repo_gc_problems(struct tracker *tracker, struct problems *problems)
 
 static void cancel_steps(struct tracker *tracker)
 {
-	rescue_cancel(&tracker->space.gc.rescue);
-	frames_cancel(tracker);
+	restore_pins_cancel(&tracker->space.gc.restoration);
+	partial_pin_cancel(tracker);
 	if (tracker->space.gc.call)
 		kubo_cancel(tracker->space.gc.call);
 }
@@ -125,7 +125,7 @@ static void cancel(struct tracker *tracker, enum gc_cancellation reason)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
-	assert(gc->is_running && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC);
+	assert(gc->is_running && gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC);
 	assert(reason != GC_GIVES_WAY || gc->is_early);
 	if (gc->cancellation != GC_NOT_CANCELLED)
 		return;
@@ -197,7 +197,7 @@ static void note_gc_error(struct tracker *tracker, const char *error)
 	gc->suspects_leftovers = tracker->space.state.guarded;
 	if (gc->suspects_leftovers && remember_hole(&gc->searched_holes, error))
 		block_marks_deinit(&gc->checked_leftovers);
-	if (gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC)
+	if (gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC)
 		cancel(tracker, GC_IS_DOOMED);
 }
 
@@ -230,7 +230,7 @@ static void end_watches(struct list *watches, int status, const struct err *e)
 	}
 }
 
-static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e);
+static int start_gc(struct tracker *tracker, enum restoration_occasion occasion, struct err *e);
 
 /* An automatic collection that has not reached Kubo is only postponed, and the absence of Kubo has
  * its own report. */
@@ -238,7 +238,7 @@ static bool is_gc_failure(const struct repo_gc *gc, int status)
 {
 	if (status == 0 || status == -ECANCELED)
 		return false;
-	return gc->call || gc->occasion != RESCUE_BEFORE_AUTOMATIC_GC ||
+	return gc->call || gc->occasion != RESTORATION_BEFORE_AUTOMATIC_GC ||
 	       !kubo_monitor_is_connection_error(status);
 }
 
@@ -287,7 +287,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	note_gc_end(tracker, gave_way);
 	if (!list_empty(&space->gc.waiting)) {
 		list_move_all(&space->gc.waiting, &space->gc.watches);
-		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, &failed);
+		r = start_gc(tracker, RESTORATION_BEFORE_REQUESTED_GC, &failed);
 	}
 	end_watches(&ended, status, e);
 	if (r < 0)
@@ -309,7 +309,7 @@ static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
 	return 0;
 }
 
-static void start_rescue(struct tracker *tracker);
+static void start_restoration(struct tracker *tracker);
 
 static void on_protected(struct tracker *tracker, int status, const struct err *e)
 {
@@ -323,13 +323,14 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 	if (status == 0 && gc->cancellation != GC_NOT_CANCELLED)
 		status = err_sys(&why, -ECANCELED, "starting garbage collection");
 	if (status == 0 && gc->kubo_changes != tracker->monitor.n_changes) {
-		start_rescue(tracker); /* Kubo may have restarted, and lost further pins. */
+		start_restoration(tracker); /* Kubo may have restarted, and lost further pins. */
 		return;
 	}
-	if (status == 0 && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC &&
+	if (status == 0 && gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC &&
 	    tracker_collections_wait(tracker))
 		status = err_set(&why, -ECANCELED, "Kubo has lost pins; see health/problems");
-	if (status == 0 && gc->urgency == FRAMES_LOSE_NOTHING && tracker_holes_delay_gc(tracker))
+	if (status == 0 && gc->urgency == PARTIAL_PIN_LOSE_NOTHING &&
+	    tracker_holes_delay_gc(tracker))
 		status = err_set(&why, -ECANCELED, "a block is missing; see health/problems");
 	if (status == 0) {
 		status =
@@ -344,30 +345,30 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 
 static void on_framed(struct tracker *tracker, int status, const struct err *e)
 {
-	tracker->space.gc.knows_all_holes = tracker->frames.is_complete;
+	tracker->space.gc.knows_all_holes = tracker->partial_pins.is_complete;
 	tracker->space.gc.has_met_hole = status < 0 && status != -ECANCELED;
 	on_protected(tracker, status, e);
 }
 
-static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+static void on_restored(struct restoration *restoration, int status, const struct err *e)
 {
-	struct tracker *tracker = container_of(rescue, struct tracker, space.gc.rescue);
+	struct tracker *tracker = container_of(restoration, struct tracker, space.gc.restoration);
 	const struct tracker_partials *partials = &tracker->partials;
 
 	tracker->space.gc.knows_all_holes = true;
 	if (status == 0 && check_gc_is_safe(tracker, NULL) == 0 &&
 	    (partials->n_copies > 0 || partials->is_outdated))
-		frames_prepare_collection(tracker, tracker->space.gc.urgency, on_framed);
+		partial_pin_prepare_collection(tracker, tracker->space.gc.urgency, on_framed);
 	else
 		on_protected(tracker, status, e);
 }
 
-static void start_rescue(struct tracker *tracker)
+static void start_restoration(struct tracker *tracker)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
 	gc->kubo_changes = tracker->monitor.n_changes;
-	rescue_start(tracker, &gc->rescue, gc->occasion, NULL, on_rescued);
+	restore_pins_start(tracker, &gc->restoration, gc->occasion, NULL, on_restored);
 }
 
 /* Returns whether a pin or a user lacks space. */
@@ -379,14 +380,16 @@ static bool has_run_out(struct tracker *tracker)
 	       (repo_space_measure(tracker, &room) && room.guarded && room_for_pins(&room) <= 0);
 }
 
-static enum frames_urgency urgency_of(struct tracker *tracker, enum rescue_occasion occasion)
+static enum partial_pin_urgency urgency_of(struct tracker *tracker,
+					   enum restoration_occasion occasion)
 {
 	if (has_run_out(tracker))
-		return FRAMES_LOSE_UNCHECKED;
-	return occasion == RESCUE_BEFORE_REQUESTED_GC ? FRAMES_LOSE_HIDDEN : FRAMES_LOSE_NOTHING;
+		return PARTIAL_PIN_LOSE_UNCHECKED;
+	return occasion == RESTORATION_BEFORE_REQUESTED_GC ? PARTIAL_PIN_LOSE_HIDDEN
+							   : PARTIAL_PIN_LOSE_NOTHING;
 }
 
-static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e)
+static int start_gc(struct tracker *tracker, enum restoration_occasion occasion, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
 	int r = check_gc_is_safe(tracker, e);
@@ -412,7 +415,7 @@ static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, stru
 	atomic_store(&space->gc.has_waiter, false);
 	space->gc.urgency = urgency_of(tracker, occasion);
 	note_gc_start(tracker);
-	start_rescue(tracker);
+	start_restoration(tracker);
 	return 0;
 }
 
@@ -434,7 +437,7 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 	int r;
 
 	if (!gc->is_running) {
-		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, e);
+		r = start_gc(tracker, RESTORATION_BEFORE_REQUESTED_GC, e);
 		if (r == 0 && watch)
 			list_add_tail(&gc->watches, &watch->item);
 		return r;
@@ -462,7 +465,7 @@ void tracker_gc_cancel(struct tracker *tracker)
 
 static int start_automatic(struct tracker *tracker, bool is_early)
 {
-	const int r = start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
+	const int r = start_gc(tracker, RESTORATION_BEFORE_AUTOMATIC_GC, NULL);
 
 	if (r == 0)
 		tracker->space.gc.is_early = is_early;

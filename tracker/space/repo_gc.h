@@ -13,8 +13,8 @@
 
 #include <stdatomic.h>
 
-#include "tracker/reconcile/frames.h"
-#include "tracker/reconcile/rescue.h"
+#include "tracker/reconcile/partial_pin.h"
+#include "tracker/reconcile/restore_pins.h"
 #include "tracker/space/room.h"
 #include "types/problem.h"
 
@@ -35,12 +35,13 @@ enum gc_cause {
 
 /* The garbage collections that the tracker starts in Kubo. */
 struct repo_gc {
-	/* The @rescue is running, or the @call that follows it. It changes under tracker.lock. */
+	/* The @restoration is running, or the @call that follows it. It changes under
+	 * tracker.lock. */
 	bool is_running;
-	struct rescue rescue;
+	struct restoration restoration;
 	struct kubo_call *call;
-	enum rescue_occasion occasion;
-	enum frames_urgency urgency;
+	enum restoration_occasion occasion;
+	enum partial_pin_urgency urgency;
 	bool is_early; /* see room.h */
 	enum gc_cancellation cancellation;
 	atomic_bool has_waiter;       /* see tracker_note_gc_waiter */
@@ -56,7 +57,7 @@ struct repo_gc {
 	bool suspects_leftovers;  /* leftovers.c resets this when it begins to search. */
 	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */
 	unsigned n_repeats;       /* How often that collection has been repeated (gc_repeat.h). */
-	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the rescue */
+	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the restoration */
 	int64_t began_ms;         /* The monotonic time at which the last collection began. */
 	uint64_t n_ended; /* The number of collections that have ended without giving way. */
 	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting

@@ -25,7 +25,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 		.has_garbage =
 		    space->state.has_unpinned || space->state.has_restarted || space->awaits_size,
 		.is_postponed = space->gc.is_postponed,
-		.is_retrying = space->is_retry_due || tracker->rounds.current,
+		.is_retrying = space->is_retry_due || tracker->reconciler.current,
 		.is_collecting = repo_space_is_collecting(tracker),
 		.n_collections = space->gc.n_ended,
 		.n_refusals = space->n_refusals,

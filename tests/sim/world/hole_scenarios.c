@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
-#include "cluster/damage/verdicts.h"
+#include "cluster/damage/availability.h"
 #include "cluster/pins/change.h"
 #include "daemon/daemon_internal.h"
 #include "store/holes.h"
@@ -102,14 +102,14 @@ static void expect_verdict(int64_t bound, struct machine *machine, struct cid bl
 
 struct summary_query {
 	struct cid root;
-	struct verdict_summary summary;
+	struct availability_summary summary;
 };
 
 static int read_summary(struct daemon *daemon, void *arg)
 {
 	struct summary_query *query = arg;
 
-	return verdicts_describe(daemon->cluster, &query->root, &query->summary);
+	return availability_describe(daemon->cluster, &query->root, &query->summary);
 }
 
 /* Returns the block that bob has not sent. */
@@ -276,7 +276,7 @@ struct hole_note {
 
 static void on_hole_note(struct mbox_msg *msg)
 {
-	verdicts_note_holes(container_of(msg, struct hole_note, msg)->cluster);
+	availability_note_holes(container_of(msg, struct hole_note, msg)->cluster);
 }
 
 /* Reports changed holes, as the tracker does. */

@@ -114,7 +114,7 @@ static bool is_settled(struct fix *f)
 	struct tracker_kubo k;
 
 	tracker_kubo(t, &k);
-	return k.up && k.repo_ns > 0 && round_has_surveyed(t) && !t->rounds.current;
+	return k.up && k.repo_ns > 0 && reconcile_has_surveyed(t) && !t->reconciler.current;
 }
 
 int fix_setup(void **state)

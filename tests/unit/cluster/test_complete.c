@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/members.h"
-#include "cluster/members/survey.h"
 #include "cluster/safety/complete_ask.h"
 #include "tests/lib/store_fixture.h"
 #include "util/path.h"
@@ -23,7 +23,7 @@ size_t __wrap_cluster_known_others(const struct cluster *c)
 /* In place of the members: one, which does not answer the question for its pins. */
 void __wrap_members_each(struct members *m, bool (*fn)(void *arg, const struct member *member),
 			 void *arg);
-int __wrap_survey_start(struct surveys *all, struct survey_call *call, int r);
+int __wrap_fanout_start(struct fanouts *all, struct fanout_call *call, int r);
 
 void __wrap_members_each(struct members *m, bool (*fn)(void *arg, const struct member *member),
 			 void *arg)
@@ -31,9 +31,9 @@ void __wrap_members_each(struct members *m, bool (*fn)(void *arg, const struct m
 	fn(arg, &(struct member){ .connected = true, .trusted = true, .id_len = 1 });
 }
 
-int __wrap_survey_start(struct surveys *all, struct survey_call *call, int r)
+int __wrap_fanout_start(struct fanouts *all, struct fanout_call *call, int r)
 {
-	struct survey_peer peer = { .end = SURVEY_FAILED };
+	struct fanout_peer peer = { .end = FANOUT_FAILED };
 
 	buf_deinit(&call->argument);
 	buf_deinit(&call->peers);

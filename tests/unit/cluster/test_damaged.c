@@ -3,7 +3,7 @@
 
 #include "cluster/damage/damaged.h"
 #include "tracker/core/partial.h"
-#include "types/bulletin.h"
+#include "types/damage_report.h"
 
 #define PIN "bafkqaaa"
 
@@ -46,17 +46,18 @@ TEST(an_error_text_that_names_no_damaged_block_gives_no_line)
 
 static bool accepts_path(const char *path)
 {
-	struct bulletin_hole hole = { .path = path, .path_len = (uint16_t)strlen(path) };
+	struct damage_report_hole hole = { .path = path, .path_len = (uint16_t)strlen(path) };
 	struct buf holes = BUF_INIT(0), all = BUF_INIT(0);
-	struct bulletin_copy copy = { .n_awaited = 0 };
+	struct damage_report_copy copy = { .n_awaited = 0 };
 	bool is_valid;
 
 	cid_of_block(CODEC_RAW, "", 0, &hole.cid);
 	cid_copy(&copy.cid, &hole.cid);
-	assert_int_equal(0, bulletin_add_hole(&holes, &hole));
-	copy.holes = (struct bulletin){ .data = holes.data, .len = holes.len };
-	assert_int_equal(0, bulletin_add_copy(&all, &copy));
-	is_valid = bulletin_is_valid((struct bulletin){ .data = all.data, .len = all.len });
+	assert_int_equal(0, damage_report_add_hole(&holes, &hole));
+	copy.holes = (struct damage_report){ .data = holes.data, .len = holes.len };
+	assert_int_equal(0, damage_report_add_copy(&all, &copy));
+	is_valid =
+	    damage_report_is_valid((struct damage_report){ .data = all.data, .len = all.len });
 	buf_deinit(&holes);
 	buf_deinit(&all);
 	return is_valid;

@@ -9,8 +9,8 @@
 #include "cluster/context/request.h"
 #include "cluster/members/choices_internal.h"
 #include "cluster/members/confirm.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/others.h"
-#include "cluster/members/survey.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/rpc_server.h"
@@ -98,7 +98,7 @@ bool cluster_caught_up(const struct cluster *cluster)
 #define INTERVAL_S 720 /* pin_recover_interval */
 
 static struct cluster cluster;
-static struct surveys surveys;
+static struct fanouts fanouts;
 static const struct cluster_config config = { .pin_recover_interval_ms = INTERVAL_S * 1000 };
 static struct peerid third;
 static int32_t fewest; /* replication_factor_min */
@@ -117,11 +117,11 @@ static int setup(void **state)
 	cluster =
 	    (struct cluster){ .opt = { .store = f->s.store, .self = f->self, .config = &config },
 			      .lock = PTHREAD_MUTEX_INITIALIZER,
-			      .surveys = &surveys,
+			      .fanouts = &fanouts,
 			      .rpc = (struct rpc_server *)f };
 	cluster.opt.loop = &f->s.loop;
-	surveys_init(&surveys);
-	surveys.rpc = (struct gorpc *)&cluster; /* only gorpc_call above gets it */
+	fanouts_init(&fanouts);
+	fanouts.rpc = (struct gorpc *)&cluster; /* only gorpc_call above gets it */
 	fix_run(f);
 	cluster.tracker = f->t;
 	assert_int_equal(0, handover_new(&cluster));
@@ -131,7 +131,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	cluster.closing = true;
-	surveys_abort(&surveys);
+	fanouts_abort(&fanouts);
 	fix_teardown(state);
 	handover_free(&cluster);
 	return 0;

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/fanout.h"
 #include "cluster/members/links.h"
 #include "cluster/members/links_internal.h"
-#include "cluster/members/survey.h"
 #include "tests/unit/cluster/rpc_fixture.h"
 
 #define NO_PIN 0
@@ -219,8 +219,8 @@ TEST_WITH(a_member_that_has_timed_out_lately_is_asked_all_the_same, fix_setup, f
 	struct fix *f = *state;
 
 	meet(f, &f->friend, true);
-	f->cluster->surveys->unresponsive[0].peer = f->friend;
-	f->cluster->surveys->unresponsive[0].until_ms = INT64_MAX;
+	f->cluster->fanouts->unresponsive[0].peer = f->friend;
+	f->cluster->fanouts->unresponsive[0].until_ms = INT64_MAX;
 	fetch(f, 1);
 	assert_disconnects_after(f, 11);
 }

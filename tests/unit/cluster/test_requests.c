@@ -9,13 +9,13 @@
 #include "cluster/context/context.h"
 #include "cluster/context/request.h"
 #include "cluster/journal/journal.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/members.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
-#include "cluster/members/survey.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
@@ -208,7 +208,7 @@ static struct rpc_pin_info pinned = { .status = STATUS_PINNED,
 struct fix {
 	struct store_fix s;
 	struct cluster c;
-	struct surveys surveys;
+	struct fanouts fanouts;
 	struct pin pin;
 	struct cluster_query query;
 	struct cid cid;
@@ -224,12 +224,12 @@ static int setup(void **state)
 	alive = 1u << 2 | 1u << 7;
 	mono_ms = 1000000;
 	store_fix_setup(&f->s);
-	f->c.surveys = &f->surveys;
+	f->c.fanouts = &f->fanouts;
 	f->c.opt.store = f->s.store;
 	f->c.opt.self = peer(SELF);
 	f->c.members = (struct members *)f; /* only members_each above uses it */
-	surveys_init(&f->surveys);
-	f->surveys.rpc = (struct gorpc *)f; /* only gorpc_call above gets it */
+	fanouts_init(&f->fanouts);
+	f->fanouts.rpc = (struct gorpc *)f; /* only gorpc_call above gets it */
 	assert_int_equal(0, monitor_new(NULL, NULL, &f->c.monitor));
 	pin_init(&f->pin);
 	store_fix_cid(1, &f->pin.cid);
@@ -243,7 +243,7 @@ static int teardown(void **state)
 {
 	struct fix *f = *state;
 
-	surveys_abort(&f->surveys);
+	fanouts_abort(&f->fanouts);
 	cluster_replies_free(f->query.replies);
 	monitor_free(f->c.monitor);
 	buf_deinit(&f->query.rq.answer);

@@ -181,7 +181,7 @@ TEST_WITH(pins_are_queued_before_the_end_of_the_answer_also_during_a_round, fix_
 
 	hold(f);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS, true);
-	tracker_round(f->cluster->tracker);
+	tracker_reconcile(f->cluster->tracker);
 	fix_until(f, kubo_fake_open(f->kubo) > 0);
 	serial = fix_pin(f, 1, STATUS_PIN_ERROR);
 	c = fix_call(f, "Cluster", "RecoverAllLocal", NULL);

@@ -2,9 +2,9 @@
 
 #include "cluster/context/cluster_config.h"
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
-#include "cluster/members/survey.h"
 #include "cluster/rpc/spot_check.h"
 #include "tests/lib/store_fixture.h"
 #include "types/rpc_types.h"
@@ -19,7 +19,7 @@ static struct fix {
 	const char *ping;
 	uint64_t lost_here;
 	int64_t away_until;
-	struct survey_call call; /* the last call to bob */
+	struct fanout_call call; /* the last call to bob */
 	unsigned n_calls, n_done;
 } fix;
 
@@ -52,7 +52,7 @@ enum standing cluster_standing(const struct cluster *cluster, const struct peeri
 	return STANDING_HOLDER;
 }
 
-int survey_start(struct surveys *all, struct survey_call *call, int r)
+int fanout_start(struct fanouts *all, struct fanout_call *call, int r)
 {
 	if (call->peers.len == 0) {
 		call->done(call->arg, NULL, 0);
@@ -96,9 +96,9 @@ static void on_done(void *arg, int status)
 	fix.n_done++;
 }
 
-static void answer(enum survey_end end, enum status status)
+static void answer(enum fanout_end end, enum status status)
 {
-	struct survey_peer peer = { .peer = fix.bob, .end = end };
+	struct fanout_peer peer = { .peer = fix.bob, .end = end };
 	struct rpc_pin_info info = { .status = status };
 
 	store_fix_cid(1, &info.cid);
@@ -108,7 +108,7 @@ static void answer(enum survey_end end, enum status status)
 }
 
 /* Returns the number of doubted holders after a check with this answer. */
-static unsigned check(enum survey_end end, enum status status)
+static unsigned check(enum fanout_end end, enum status status)
 {
 	spot_check_start(&fix.cluster, on_done, NULL);
 	answer(end, status);
@@ -121,9 +121,9 @@ TEST_WITH(readers_that_arrive_during_a_check_share_the_next_one, setup, teardown
 {
 	for (int i = 0; i < 3; i++)
 		spot_check_start(&fix.cluster, on_done, NULL);
-	answer(SURVEY_ANSWERED, STATUS_PINNED);
+	answer(FANOUT_ANSWERED, STATUS_PINNED);
 	assert_int_equal(1, fix.n_done);
-	answer(SURVEY_ANSWERED, STATUS_PINNED);
+	answer(FANOUT_ANSWERED, STATUS_PINNED);
 	assert_int_equal(3, fix.n_done);
 	assert_int_equal(2, fix.n_calls);
 }
@@ -131,10 +131,10 @@ TEST_WITH(readers_that_arrive_during_a_check_share_the_next_one, setup, teardown
 TEST_WITH(a_holder_whose_samples_are_queued_is_asked_about_its_kubo, setup, teardown)
 {
 	const struct rpc_id id = { .peer = fix.bob, .ipfs.error = rpc_text("refused") };
-	struct survey_peer peer = { .peer = fix.bob };
+	struct fanout_peer peer = { .peer = fix.bob };
 	struct holder_facts facts;
 
-	check(SURVEY_ANSWERED, STATUS_PIN_QUEUED);
+	check(FANOUT_ANSWERED, STATUS_PIN_QUEUED);
 	assert_string_equal("IDStream", fix.call.method);
 	assert_int_equal(0, rpc_id_encode(&id, &peer.answer));
 	fix.call.value(fix.call.arg, &peer, peer.answer.data, peer.answer.len);
@@ -154,23 +154,23 @@ TEST_WITH(a_gap_in_the_history_is_a_doubt_unless_this_peer_has_it_too, setup, te
 	json_dumpb(ping, text, sizeof(text) - 1, 0);
 	json_decref(ping);
 	fix.ping = text;
-	assert_int_equal(0, check(SURVEY_ANSWERED, STATUS_PINNED));
+	assert_int_equal(0, check(FANOUT_ANSWERED, STATUS_PINNED));
 	fix.lost_here = 0;
-	assert_int_equal(1, check(SURVEY_ANSWERED, STATUS_PINNED));
+	assert_int_equal(1, check(FANOUT_ANSWERED, STATUS_PINNED));
 	fix.ping = "{}";
-	assert_int_equal(0, check(SURVEY_ANSWERED, STATUS_PINNED));
+	assert_int_equal(0, check(FANOUT_ANSWERED, STATUS_PINNED));
 }
 
 TEST_WITH(a_refusal_is_a_doubt_except_on_a_follower, setup, teardown)
 {
-	assert_int_equal(1, check(SURVEY_FORBIDDEN, STATUS_PINNED));
+	assert_int_equal(1, check(FANOUT_FORBIDDEN, STATUS_PINNED));
 	fix.config.follower_mode = true;
-	assert_int_equal(0, check(SURVEY_FORBIDDEN, STATUS_PINNED));
+	assert_int_equal(0, check(FANOUT_FORBIDDEN, STATUS_PINNED));
 }
 
 TEST_WITH(the_metrics_leave_out_a_holder_in_maintenance, setup, teardown)
 {
-	assert_int_equal(1, check(SURVEY_ANSWERED, STATUS_CLUSTER_ERROR));
+	assert_int_equal(1, check(FANOUT_ANSWERED, STATUS_CLUSTER_ERROR));
 	fix.away_until = INT64_MAX;
-	assert_int_equal(0, check(SURVEY_ANSWERED, STATUS_CLUSTER_ERROR));
+	assert_int_equal(0, check(FANOUT_ANSWERED, STATUS_CLUSTER_ERROR));
 }

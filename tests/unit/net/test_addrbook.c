@@ -254,7 +254,7 @@ static size_t addresses_of(struct addrbook *b, const struct peerid *peer)
 	return addrbook_get(b, peer, 1, v, ADDRBOOK_PER_PEER_MAX);
 }
 
-FIXED_TEST(hearsay_gives_way_to_what_is_known)
+FIXED_TEST(remote_damage_gives_way_to_what_is_known)
 {
 	struct multiaddr a = address("/ip4/1.2.3.4/tcp/1");
 	struct peerid first, last, other;

@@ -4,7 +4,7 @@ tracker_fixture = static_library('tracker_fixture', 'tracker_fixture.c', depende
 tracker_objects = [tracker_fixture.extract_all_objects(recursive: false),
   kubo_fake.extract_all_objects(recursive: false)]
 tracker_wraps = ['-Wl,--wrap=clock_mono_ms', '-Wl,--wrap=sync']
-foreach name : ['tracker', 'tracker_keep', 'tracker_lanes', 'tracker_nodes', 'tracker_recover', 'tracker_round',
+foreach name : ['tracker', 'tracker_keep', 'tracker_lanes', 'tracker_nodes', 'tracker_recover', 'tracker_reconcile',
   'tracker_scrub', 'tracker_states', 'tracker_unpin', 'tracker_verified', 'tracker_watch']
   test(name, executable('test_' + name, 'test_' + name + '.c', objects: tracker_objects,
     dependencies: [tracker_dep, sodium, uv, unit], link_args: tracker_wraps), suite: 'unit', env: test_env, protocol: 'tap')

@@ -1,5 +1,5 @@
-/* The reasons to keep a CID, and the rescue of lost pins. The simulation has their longer stories.
- */
+/* The reasons to keep a CID, and the restoration of lost pins. The simulation has their longer
+ * stories. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>

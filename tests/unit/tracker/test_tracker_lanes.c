@@ -31,7 +31,7 @@ static void settle(struct fix *f)
 	for (unsigned quiet = 0; quiet < 10; quiet++) {
 		uv_run(&f->s.loop, UV_RUN_NOWAIT);
 		fix_check(f);
-		if (t->ops.n_uncommitted || t->rounds.current || t->queue.due_busy ||
+		if (t->ops.n_uncommitted || t->reconciler.current || t->queue.due_busy ||
 		    t->results.pinned.busy || t->results.others.busy ||
 		    !list_empty(&t->results.syncing) || t->monitor.is_suspect ||
 		    uv_is_active((const uv_handle_t *)&t->runtime.work))

@@ -102,7 +102,7 @@ TEST_WITH(what_kubo_lost_is_queued_too, fix_setup, fix_teardown)
 	fix_settle(f, 0);
 	fix_set_kubo(f, 1, KUBO_UNPINNED);
 	fix_now_ns += NS_PER_S;
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(1, fix_count(f, STATUS_UNEXPECTEDLY_UNPINNED));
 	recover_all(f);

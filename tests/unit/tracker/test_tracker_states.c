@@ -116,7 +116,7 @@ TEST_WITH(a_pin_that_did_not_fit_is_forgotten_however_it_becomes_pinned, fix_set
 	space->misses[space->n_misses++] = (struct miss){ .serial = queried };
 
 	fix_set_kubo(f, 1, KUBO_RECURSIVE);
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	while (f->changed[STATUS_PINNED] == 0)
 		fix_step(f);
 	assert_int_equal(1, space->n_misses);

@@ -219,7 +219,7 @@ TEST_WITH(what_is_pinned_again_during_its_unpin_is_pinned_in_the_end, fix_setup,
 	fix_pass(f, 2);
 	fix_settle(f, 1);
 	serial = fix_add(f, 1);
-	tracker_round(f->t); /* a round still finds the CID in Kubo */
+	tracker_reconcile(f->t); /* a round still finds the CID in Kubo */
 	fix_settle(f, 1);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_RM, false);
@@ -246,7 +246,7 @@ TEST_WITH(what_is_unpinned_and_pinned_again_during_its_unpin_is_pinned_in_the_en
 	fix_del(f, 1);
 	assert_int_equal(1, fix_unpins(f));
 	serial = fix_add(f, 1);
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 1);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_RM, false);
@@ -746,7 +746,7 @@ TEST_WITH(a_forbidden_unpin_is_made_up_for_once_it_is_allowed, fix_setup, fix_te
 	fix_add(f, 2);
 	fix_pin(f, 3)->max_depth = 0; /* the recursive pin still has to be removed */
 	fix_put(f);
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(2, fix_unpins(f));
 	fix_close(f);

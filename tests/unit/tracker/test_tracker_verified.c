@@ -27,7 +27,7 @@ VERSIONS_TEST(a_version_is_fetched_pinned_synced_and_hashed_before_it_counts)
 	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_FETCH));
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	assert_int_equal(1, fix_syncs);
-	tracker_round(f->t); /* Kubo lists the pin, which proves nothing. */
+	tracker_reconcile(f->t); /* Kubo lists the pin, which proves nothing. */
 	fix_settle(f, 1);
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, serial).status);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, false);
@@ -84,7 +84,7 @@ VERSIONS_TEST(a_pin_that_kubo_has_lost_is_hashed_when_it_is_back)
 	fix_run(f);
 	fix_pinned(f, 1);
 	fix_set_kubo(f, 1, KUBO_UNPINNED);
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 0);
 	fix_after(f, 1);
 	assert_int_equal(1, fix_count(f, STATUS_PINNED));

@@ -205,8 +205,8 @@ static void a_large_pinset_is_compared_rarely(void **state)
 	struct fix *f = *state;
 
 	begin(f);
-	f->t->rounds.took_ms = 20000;
-	f->t->rounds.ended_ms = fix_mono_ms;
+	f->t->reconciler.took_ms = 20000;
+	f->t->reconciler.ended_ms = fix_mono_ms;
 	for (unsigned i = 0; i < 99; i++) {
 		kubo_fake_command(f->kubo, "add", NULL, false);
 		pass(f, 10);

@@ -177,7 +177,7 @@ static bool is_busy(const struct fix *f, unsigned held)
 
 	return !t->monitor.known.asked || t->runtime.refs != TIMERS + held ||
 	       kubo_fake_open(f->kubo) != held || kubo_fake_due(f->kubo) || t->ops.n_uncommitted ||
-	       t->rounds.current || t->queue.due_busy || t->results.pinned.busy ||
+	       t->reconciler.current || t->queue.due_busy || t->results.pinned.busy ||
 	       t->results.others.busy ||
 	       (uv_is_active((const uv_handle_t *)&t->runtime.work) &&
 		uv_timer_get_due_in(&t->runtime.work) == 0);

@@ -10,8 +10,9 @@
  *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
  *      that an import of pins that Kubo has makes no call per pin. Copies that need a
  *      check (verified.h) stay queued.
- *   4. A rescue (rescue.h) restores the lost pins of all that is kept. Pinned CIDs that pin/ls did
- *      not list in their mode become unexpectedly_unpinned, and get an attempt. So do handover
+ *   4. A restoration (restore_pins.h) restores the lost pins of all that is kept. Pinned CIDs that
+ *      pin/ls did not list in their mode become unexpectedly_unpinned, and get an attempt. So do
+ *      handover
  * copies (pin_state.h).
  *   5. Once after a start: older releases stored handover copies of pins without allocations like
  * other remote pins, so these are searched.
@@ -29,7 +30,7 @@
  *   - CIDs arrive faster than the writer can process them: pages are dropped, and another round
  *     follows.
  */
-#include "tracker/reconcile/round.h"
+#include "tracker/reconcile/reconcile.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -82,13 +83,13 @@ struct round {
 	bool dropped;               /* Listed CIDs were dropped for lack of memory. */
 	bool failed;                /* A pin/ls, or the batch of a page, has failed. */
 	bool listed;                /* Both pin/ls calls were complete. */
-	bool busy;                  /* The batch of a step, a pin/ls or the rescue is running. */
+	bool busy;       /* The batch of a step, a pin/ls or the restoration is running. */
 	bool restart;    /* A new epoch began before pin/ls, so the round begins again. */
 	bool retries;    /* Failed pins and unpins are retried before they are due. */
 	bool adapts;     /* The round includes STEP_UNWANTED or STEP_WANTED. */
 	bool only_reads; /* The batches of steps get a read transaction. */
 	struct kubo_call *call;
-	struct rescue rescue;
+	struct restoration restoration;
 	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
 	struct tracker_recovery *recovery;
 
@@ -125,20 +126,20 @@ static void go_to(struct round *round, enum step step)
 /* Both counters only grow, so their sum identifies the epoch. It is never 0. */
 static uint64_t current_epoch(const struct tracker *tracker)
 {
-	return tracker->monitor.n_changes + tracker->rounds.n_generations;
+	return tracker->monitor.n_changes + tracker->reconciler.n_generations;
 }
 
-void round_note_generation(struct tracker *tracker, uint64_t generation)
+void reconcile_note_generation(struct tracker *tracker, uint64_t generation)
 {
-	if (generation == tracker->rounds.generation)
+	if (generation == tracker->reconciler.generation)
 		return;
-	tracker->rounds.generation = generation;
-	tracker->rounds.n_generations++;
+	tracker->reconciler.generation = generation;
+	tracker->reconciler.n_generations++;
 }
 
-bool round_has_surveyed(const struct tracker *tracker)
+bool reconcile_has_surveyed(const struct tracker *tracker)
 {
-	return tracker->rounds.surveyed_epoch == current_epoch(tracker);
+	return tracker->reconciler.surveyed_epoch == current_epoch(tracker);
 }
 
 /* ---- batches over lists ---- */
@@ -351,9 +352,9 @@ static void step_done(struct store_batch *batch, int status)
 		results_publish(tracker, round->changed, round->n_changed);
 	if (status == 0 && round->step == STEP_COMPARE && round->epoch == current_epoch(tracker))
 		kubo_monitor_set_compared(tracker);
-	tracker->rounds.next_adapts |=
+	tracker->reconciler.next_adapts |=
 	    status < 0 && (round->step == STEP_UNWANTED || round->step == STEP_WANTED);
-	tracker->rounds.old_handovers_found |= status == 0 && round->step == STEP_OLD_HANDOVERS;
+	tracker->reconciler.old_handovers_found |= status == 0 && round->step == STEP_OLD_HANDOVERS;
 	if (status <= 0)
 		go_to(round, round->step + 1);
 	runtime_schedule(tracker);
@@ -427,7 +428,7 @@ static void page_done(struct store_batch *batch, int status)
 	struct tracker *tracker = round->tracker;
 
 	if (status < 0) /* The store refuses changes, so the next round is deferred. */
-		round->failed = tracker->rounds.is_deferred = true;
+		round->failed = tracker->reconciler.is_deferred = true;
 	else
 		results_publish(tracker, page->changed, page->n_changed);
 	assert(round->n_pages > 0);
@@ -537,9 +538,9 @@ static void start_ls(struct round *round)
 
 /* ---- the order of steps ---- */
 
-static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+static void on_restored(struct restoration *restoration, int status, const struct err *e)
 {
-	struct round *round = container_of(rescue, struct round, rescue);
+	struct round *round = container_of(restoration, struct round, restoration);
 
 	if (status < 0 && !round->tracker->closing)
 		log_warn("%s; the next comparison with Kubo tries again", e->msg);
@@ -559,34 +560,34 @@ static void round_free(struct round *round)
 static void finish(struct round *round)
 {
 	struct tracker *tracker = round->tracker;
-	struct tracker_rounds *rounds = &tracker->rounds;
+	struct tracker_reconciler *reconciler = &tracker->reconciler;
 
-	assert(rounds->current == round && !round->busy && round->n_pages == 0);
+	assert(reconciler->current == round && !round->busy && round->n_pages == 0);
 	if (round->listed) {
-		bloom_free(rounds->present);
-		rounds->present = round->seen;
+		bloom_free(reconciler->present);
+		reconciler->present = round->seen;
 		round->seen = NULL;
 	}
 	if (round->epoch == current_epoch(tracker) &&
 	    (round->listed || (round->failed && tracker->monitor.known.up)))
-		rounds->surveyed_epoch = round->epoch;
-	rounds->repeats |= round->dropped && !round->failed;
-	rounds->ended_ms = clock_mono_ms();
-	rounds->took_ms = rounds->ended_ms - round->began_ms;
-	rounds->current = NULL;
+		reconciler->surveyed_epoch = round->epoch;
+	reconciler->repeats |= round->dropped && !round->failed;
+	reconciler->ended_ms = clock_mono_ms();
+	reconciler->took_ms = reconciler->ended_ms - round->began_ms;
+	reconciler->current = NULL;
 	round_free(round);
 	runtime_schedule(tracker);
-	if (rounds->repeats)
-		round_request(tracker);
+	if (reconciler->repeats)
+		reconcile_request(tracker);
 }
 
 static void begin(struct round *round)
 {
 	round->restart = false;
-	round->retries |= round->tracker->rounds.next_retries;
-	round->tracker->rounds.next_retries = false;
-	round->adapts |= round->tracker->rounds.next_adapts;
-	round->tracker->rounds.next_adapts = false;
+	round->retries |= round->tracker->reconciler.next_retries;
+	round->tracker->reconciler.next_retries = false;
+	round->adapts |= round->tracker->reconciler.next_adapts;
+	round->tracker->reconciler.next_adapts = false;
 	go_to(round, round->retries ? STEP_ERRORS : STEP_MISSING);
 	round->began_ms = clock_mono_ms();
 	round->began_ns = clock_now_ns();
@@ -619,7 +620,7 @@ static void advance(struct round *round)
 		go_to(round, STEP_CLASSIFY);
 	if (round->step > STEP_CLASSIFY && !round->tracker->monitor.known.up)
 		go_to(round, STEP_END);
-	if (round->step == STEP_OLD_HANDOVERS && round->tracker->rounds.old_handovers_found)
+	if (round->step == STEP_OLD_HANDOVERS && round->tracker->reconciler.old_handovers_found)
 		go_to(round, STEP_END);
 	if (round->step == STEP_RESCUE && round->n_pages > 0)
 		return; /* the last page calls this function again */
@@ -629,8 +630,8 @@ static void advance(struct round *round)
 		start_ls(round);
 	} else if (round->step == STEP_RESCUE) {
 		round->busy = true;
-		rescue_start(round->tracker, &round->rescue, RESCUE_IN_ROUND, round->seen,
-			     on_rescued);
+		restore_pins_start(round->tracker, &round->restoration, RESTORATION_IN_ROUND,
+				   round->seen, on_restored);
 	} else if (round->step != STEP_END) {
 		round->batch.done = step_done;
 		round->busy = true;
@@ -643,14 +644,15 @@ static void advance(struct round *round)
 
 static void request(struct tracker *tracker, bool only_reads)
 {
-	struct tracker_rounds *rounds = &tracker->rounds;
+	struct tracker_reconciler *reconciler = &tracker->reconciler;
 	struct round *round;
 
-	rounds->repeats = rounds->current && (rounds->current->step > STEP_CLASSIFY ||
-					      rounds->current->epoch == current_epoch(tracker));
-	if (rounds->current)
-		rounds->current->restart = !rounds->repeats;
-	if (rounds->current || tracker->closing)
+	reconciler->repeats =
+	    reconciler->current && (reconciler->current->step > STEP_CLASSIFY ||
+				    reconciler->current->epoch == current_epoch(tracker));
+	if (reconciler->current)
+		reconciler->current->restart = !reconciler->repeats;
+	if (reconciler->current || tracker->closing)
 		return;
 	round = calloc(1, sizeof(*round));
 	if (!round)
@@ -664,49 +666,49 @@ static void request(struct tracker *tracker, bool only_reads)
 		round_free(round);
 		return;
 	}
-	rounds->current = round;
+	reconciler->current = round;
 	advance(round);
 }
 
-void round_request(struct tracker *tracker)
+void reconcile_request(struct tracker *tracker)
 {
 	request(tracker, false);
 }
 
-void round_request_periodic(struct tracker *tracker)
+void reconcile_request_periodic(struct tracker *tracker)
 {
-	tracker->rounds.next_retries = true;
+	tracker->reconciler.next_retries = true;
 	request(tracker, true);
 }
 
-void tracker_round(struct tracker *tracker)
+void tracker_reconcile(struct tracker *tracker)
 {
-	tracker->rounds.next_retries = true;
-	round_request(tracker);
+	tracker->reconciler.next_retries = true;
+	reconcile_request(tracker);
 }
 
-void round_defer(struct tracker *tracker)
+void reconcile_defer(struct tracker *tracker)
 {
-	tracker->rounds.is_deferred = true;
+	tracker->reconciler.is_deferred = true;
 }
 
-void round_start_deferred(struct tracker *tracker)
+void reconcile_start_deferred(struct tracker *tracker)
 {
-	struct tracker_rounds *rounds = &tracker->rounds;
-	int64_t pause_ms = DEFER_FACTOR * rounds->took_ms;
+	struct tracker_reconciler *reconciler = &tracker->reconciler;
+	int64_t pause_ms = DEFER_FACTOR * reconciler->took_ms;
 
 	if (pause_ms < DEFER_MIN_MS)
 		pause_ms = DEFER_MIN_MS;
-	if (!rounds->is_deferred || rounds->current ||
-	    clock_mono_ms() - rounds->ended_ms < pause_ms)
+	if (!reconciler->is_deferred || reconciler->current ||
+	    clock_mono_ms() - reconciler->ended_ms < pause_ms)
 		return;
-	rounds->is_deferred = false;
+	reconciler->is_deferred = false;
 	request(tracker, true);
 }
 
-void round_adapt_next(struct tracker *tracker)
+void reconcile_adapt_next(struct tracker *tracker)
 {
-	tracker->rounds.next_adapts = true;
+	tracker->reconciler.next_adapts = true;
 }
 
 /* ---- a request to queue failed pins again: only the first two steps, also during a round ---- */
@@ -730,7 +732,7 @@ static void recovery_step_done(struct store_batch *batch, int status)
 		return;
 	}
 	runtime_schedule(tracker);
-	tracker_round(tracker);
+	tracker_reconcile(tracker);
 out:
 	round->recovery->done(round->recovery, status);
 	round_free(round);
@@ -755,15 +757,16 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 
 /* ---- the filter of Kubo's pins ---- */
 
-void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid)
+void reconcile_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid)
 {
-	if (tracker->rounds.present)
-		bloom_add(tracker->rounds.present, (uint8_t)want, cid->bytes, cid->len);
+	if (tracker->reconciler.present)
+		bloom_add(tracker->reconciler.present, (uint8_t)want, cid->bytes, cid->len);
 }
 
 int tracker_pack_present(const struct tracker *tracker, struct buf *out)
 {
-	return tracker->rounds.present ? bloom_pack(tracker->rounds.present, out) : -ENODATA;
+	return tracker->reconciler.present ? bloom_pack(tracker->reconciler.present, out)
+					   : -ENODATA;
 }
 
 bool tracker_is_present(const struct bloom *present, const struct cid *cid)
@@ -773,24 +776,24 @@ bool tracker_is_present(const struct bloom *present, const struct cid *cid)
 
 /* ---- start and stop ---- */
 
-void round_init(struct tracker *tracker, uint64_t generation)
+void reconcile_init(struct tracker *tracker, uint64_t generation)
 {
-	tracker->rounds.generation = generation;
-	tracker->rounds.n_generations = 1;
+	tracker->reconciler.generation = generation;
+	tracker->reconciler.n_generations = 1;
 }
 
-void round_stop(struct tracker *tracker)
+void reconcile_stop(struct tracker *tracker)
 {
-	struct round *round = tracker->rounds.current;
+	struct round *round = tracker->reconciler.current;
 
 	if (!round)
 		return;
 	if (round->call)
 		kubo_cancel(round->call);
-	rescue_cancel(&round->rescue);
+	restore_pins_cancel(&round->restoration);
 }
 
-void round_deinit(struct tracker *tracker)
+void reconcile_deinit(struct tracker *tracker)
 {
-	bloom_free(tracker->rounds.present);
+	bloom_free(tracker->reconciler.present);
 }

@@ -10,11 +10,11 @@
 #include "types/rpc_holes.h"
 
 /* A member that has not answered within this time counts as unreachable. */
-#define SUPPLY_ANSWER_MS 4000
+#define BLOCK_QUERY_ANSWER_MS 4000
 
 struct block_question;
 struct cluster;
-struct survey_call;
+struct fanout_call;
 
 enum supplier_kind {
 	SUPPLIER_ANSWERED,
@@ -35,17 +35,17 @@ typedef void (*supply_done)(void *arg, const struct supplier *suppliers, size_t 
 
 /* Appends each trusted, connected peer to @out, as a struct peerid. A member that was removed is
  * among them, because it can still send blocks. Returns 0 or -ENOMEM. */
-int supply_list_connected(const struct cluster *cluster, struct buf *out);
+int block_query_list_connected(const struct cluster *cluster, struct buf *out);
 
 /* Asks this peer and the connected @peers about at most RPC_HOLES_BLOCKS_MAX @blocks. Returns 0,
  * and calls @done after that. Otherwise returns -ENOMEM, or -ECANCELED if the cluster is closing.
  */
-int supply_ask(struct cluster *cluster, const struct buf *peers, struct cid_run blocks,
-	       supply_done done, void *arg);
+int block_query_ask(struct cluster *cluster, const struct buf *peers, struct cid_run blocks,
+		    supply_done done, void *arg);
 
 /* Implements tracker_events.ask_for_blocks. Returns false if no answer will follow. A block is
  * never unavailable while this peer has no working Kubo. */
-bool supply_answer_question(struct cluster *cluster, struct block_question *question);
+bool block_query_answer_question(struct cluster *cluster, struct block_question *question);
 
 enum block_reach {
 	BLOCK_MAY_ARRIVE,  /* A reachable machine has the block, or there is a doubt. */
@@ -54,13 +54,13 @@ enum block_reach {
 };
 
 /* Asks about one @block, which need not be a hole. Returns false if @done will not follow. */
-bool supply_find_block(struct cluster *cluster, const struct cid *block,
-		       void (*done)(void *arg, enum block_reach reach), void *arg);
+bool block_query_find_block(struct cluster *cluster, const struct cid *block,
+			    void (*done)(void *arg, enum block_reach reach), void *arg);
 
-/* Starts @call as PinTracker.Holes with @request. @r and the result are as for survey_start. */
-int supply_start_call(struct cluster *cluster, struct survey_call *call,
-		      const struct rpc_holes_request *request, int r);
+/* Starts @call as PinTracker.Holes with @request. @r and the result are as for fanout_start. */
+int block_query_start_call(struct cluster *cluster, struct fanout_call *call,
+			   const struct rpc_holes_request *request, int r);
 
 /* Sends @news to @peer, which has the method, and ignores the answer. */
-void supply_send_news(struct cluster *cluster, const struct peerid *peer,
-		      const struct rpc_holes_request *news);
+void block_query_send_news(struct cluster *cluster, const struct peerid *peer,
+			   const struct rpc_holes_request *news);

@@ -1,4 +1,4 @@
-#include "types/bulletin.h"
+#include "types/damage_report.h"
 
 #include <assert.h>
 #include <endian.h>
@@ -23,14 +23,14 @@ static int add_head(struct buf *out, const struct cid *cid, struct head head, si
 	return buf_append(out, &head, sizeof(head));
 }
 
-int bulletin_add_copy(struct buf *out, const struct bulletin_copy *copy)
+int damage_report_add_copy(struct buf *out, const struct damage_report_copy *copy)
 {
 	const struct head head = { .flags = { copy->is_present, copy->has_root, copy->is_usable },
 				   .n_machines = copy->n_machines };
 	size_t body_len = 1 + copy->holes.len;
 	int r;
 
-	assert(copy->n_awaited <= BULLETIN_AWAITED_MAX);
+	assert(copy->n_awaited <= DAMAGE_REPORT_AWAITED_MAX);
 	for (size_t i = 0; i < copy->n_awaited; i++)
 		body_len += 1U + copy->awaited[i].len;
 	r = add_head(out, &copy->cid, head, body_len);
@@ -44,7 +44,7 @@ int bulletin_add_copy(struct buf *out, const struct bulletin_copy *copy)
 	return buf_append(out, copy->holes.data, copy->holes.len);
 }
 
-int bulletin_add_hole(struct buf *out, const struct bulletin_hole *hole)
+int damage_report_add_hole(struct buf *out, const struct damage_report_hole *hole)
 {
 	const struct head head = { .flags = { hole->was_present, hole->is_accepted,
 					      hole->is_lost } };
@@ -57,7 +57,7 @@ int bulletin_add_hole(struct buf *out, const struct bulletin_hole *hole)
 }
 
 /* Returns the next @n bytes, or NULL if there are fewer. */
-static const uint8_t *take(struct bulletin *rest, size_t n)
+static const uint8_t *take(struct damage_report *rest, size_t n)
 {
 	if (rest->len < n)
 		return NULL;
@@ -66,8 +66,8 @@ static const uint8_t *take(struct bulletin *rest, size_t n)
 	return rest->data - n;
 }
 
-static bool take_entry(struct bulletin *rest, struct cid *cid, struct head *head,
-		       struct bulletin *body)
+static bool take_entry(struct damage_report *rest, struct cid *cid, struct head *head,
+		       struct damage_report *body)
 {
 	const int len = rest->len > 0 ? cid_prefix_len(rest->data, rest->len, NULL) : 0;
 	const uint8_t *bytes = len > 0 ? take(rest, (size_t)len + sizeof(*head)) : NULL;
@@ -80,14 +80,14 @@ static bool take_entry(struct bulletin *rest, struct cid *cid, struct head *head
 	return body->data != NULL;
 }
 
-static bool take_peer(struct bulletin *rest, struct peerid *ret)
+static bool take_peer(struct damage_report *rest, struct peerid *ret)
 {
 	const uint8_t *len = take(rest, 1), *bytes = len ? take(rest, *len) : NULL;
 
 	return bytes && peerid_from_bytes(bytes, *len, ret, NULL) == 0;
 }
 
-bool bulletin_next_copy(struct bulletin *rest, struct bulletin_copy *ret)
+bool damage_report_next_copy(struct damage_report *rest, struct damage_report_copy *ret)
 {
 	const uint8_t *n_awaited;
 	struct head head;
@@ -95,7 +95,7 @@ bool bulletin_next_copy(struct bulletin *rest, struct bulletin_copy *ret)
 	if (!take_entry(rest, &ret->cid, &head, &ret->holes))
 		return false;
 	n_awaited = take(&ret->holes, 1);
-	if (!n_awaited || *n_awaited > BULLETIN_AWAITED_MAX)
+	if (!n_awaited || *n_awaited > DAMAGE_REPORT_AWAITED_MAX)
 		return false;
 	ret->is_present = head.flags[0];
 	ret->has_root = head.flags[1];
@@ -108,10 +108,10 @@ bool bulletin_next_copy(struct bulletin *rest, struct bulletin_copy *ret)
 	return true;
 }
 
-bool bulletin_next_hole(struct bulletin *rest, struct bulletin_hole *ret)
+bool damage_report_next_hole(struct damage_report *rest, struct damage_report_hole *ret)
 {
 	const uint8_t *entry;
-	struct bulletin path;
+	struct damage_report path;
 	struct head head;
 
 	if (!take_entry(rest, &ret->cid, &head, &path))
@@ -129,7 +129,7 @@ bool bulletin_next_hole(struct bulletin *rest, struct bulletin_hole *ret)
 }
 
 /* Reports advise to remove the path, so it must not lead out of its folder. */
-static bool has_valid_path(const struct bulletin_hole *hole)
+static bool has_valid_path(const struct damage_report_hole *hole)
 {
 	size_t start = 0;
 
@@ -143,16 +143,17 @@ static bool has_valid_path(const struct bulletin_hole *hole)
 	return true;
 }
 
-bool bulletin_is_valid(struct bulletin bulletin)
+bool damage_report_is_valid(struct damage_report damage_report)
 {
-	bool is_valid = bulletin.len <= BULLETIN_MAX;
-	struct bulletin_copy copy;
-	struct bulletin_hole hole;
+	bool is_valid = damage_report.len <= DAMAGE_REPORT_MAX;
+	struct damage_report_copy copy;
+	struct damage_report_hole hole;
 
-	while (is_valid && bulletin.len > 0) {
-		is_valid = bulletin_next_copy(&bulletin, &copy);
+	while (is_valid && damage_report.len > 0) {
+		is_valid = damage_report_next_copy(&damage_report, &copy);
 		while (is_valid && copy.holes.len > 0)
-			is_valid = bulletin_next_hole(&copy.holes, &hole) && has_valid_path(&hole);
+			is_valid =
+			    damage_report_next_hole(&copy.holes, &hole) && has_valid_path(&hole);
 	}
 	return is_valid;
 }

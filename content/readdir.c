@@ -1,4 +1,4 @@
-#include "content/folders.h"
+#include "content/readdir.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -61,8 +61,8 @@ static int explain_damage(struct content_task *task, const struct cid *folder)
 	    cid_text(folder).s);
 }
 
-int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
-		const char *name, struct cid *ret_cid, uint64_t *ret_size)
+int readdir_find(struct content_task *task, const struct cid *cid, struct node *folder,
+		 const char *name, struct cid *ret_cid, uint64_t *ret_size)
 {
 	const struct unixfs_folder blocks = { cid, block_get_for_task, task };
 	struct unixfs_found found;
@@ -207,8 +207,8 @@ static bool continues(const struct folder_listing *listing, const struct place *
 		 memcmp(listing->bytes.data + first->at, place->cid.bytes, place->cid.len) == 0));
 }
 
-int folder_list(struct content_task *task, struct folder_listing *listing,
-		const struct place *place, const char *name)
+int readdir_list(struct content_task *task, struct folder_listing *listing,
+		 const struct place *place, const char *name)
 {
 	int r = 0;
 
@@ -271,8 +271,8 @@ static int read_unshared(struct content_task *task, struct folder_listing *side,
 }
 
 /* Both sides are read level by level, so a shared shard is known before its turn comes. */
-int folder_list_unshared(struct content_task *task, struct folder_listing sides[2],
-			 const struct cid folders[2])
+int readdir_list_unshared(struct content_task *task, struct folder_listing sides[2],
+			  const struct cid folders[2])
 {
 	int r = task_may_wait(task);
 

@@ -1,4 +1,4 @@
-#include "ipfs/walk/kubo_frame.h"
+#include "ipfs/walk/kubo_partial_pin.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,10 +16,10 @@ struct link_list {
 
 struct frame_call {
 	struct kubo_chain chain;
-	struct kubo_frame *frame;
+	struct kubo_partial_pin *frame;
 
 	/* for building */
-	struct kubo_frame_options opt;
+	struct kubo_partial_pin_options opt;
 	struct kubo_walk_sink sink;
 	char title[48];
 	struct link_list part, top;
@@ -143,9 +143,9 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	}
 }
 
-int kubo_frame_build(struct kubo *kubo, const struct kubo_frame_options *opt,
-		     struct kubo_frame *frame, kubo_done done, void *arg,
-		     struct kubo_call **ret_call)
+int kubo_partial_pin_build(struct kubo *kubo, const struct kubo_partial_pin_options *opt,
+			   struct kubo_partial_pin *frame, kubo_done done, void *arg,
+			   struct kubo_call **ret_call)
 {
 	struct frame_call *call = call_new(kubo, done, arg);
 	struct kubo_walk_options walk = { .purpose = KUBO_WALK_COPY,
@@ -197,8 +197,8 @@ static void send_next(void *arg, int status, const struct err *e)
 	kubo_chain_end_if_failed(&call->chain, status, NULL);
 }
 
-int kubo_frame_pin(struct kubo *kubo, struct kubo_frame *frame, kubo_done done, void *arg,
-		   struct kubo_call **ret_call)
+int kubo_partial_pin_add(struct kubo *kubo, struct kubo_partial_pin *frame, kubo_done done,
+			 void *arg, struct kubo_call **ret_call)
 {
 	struct frame_call *call = call_new(kubo, done, arg);
 
@@ -251,8 +251,8 @@ static void on_top(void *arg, int status, struct buf *data, const struct err *e)
 	read_next_part(call, status, NULL, NULL);
 }
 
-int kubo_frame_check(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
-		     struct kubo_call **ret_call)
+int kubo_partial_pin_check(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
+			   struct kubo_call **ret_call)
 {
 	struct frame_call *call = call_new(kubo, done, arg);
 

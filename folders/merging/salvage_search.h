@@ -3,7 +3,7 @@
  * decides when this peer salvages them (salvage_version in content/overlay/stamping.h). Each holder
  * looks for itself, because the holders keep different versions.
  *
- * Private to folders/. One thread at a time uses a struct losses, which the caller owns.
+ * Private to folders/. One thread at a time uses a struct salvage_search, which the caller owns.
  * Source: "Lost content" in docs/dev/merging.md.
  */
 #pragma once
@@ -14,7 +14,7 @@ struct candidates_view;
 struct folders;
 
 /* Remembers which losses have been handled, which only saves work. A zeroed struct is empty. */
-struct losses {
+struct salvage_search {
 	struct loss *v;
 	size_t n;
 	int64_t search_ms; /* the monotonic time of the next search */
@@ -24,11 +24,11 @@ struct losses {
 typedef int (*losses_salvage_fn)(struct folders *folders, const struct salvage *salvage);
 
 /* Returns false if no version has a partial copy on this peer. */
-bool losses_may_exist(struct folders *folders);
+bool salvage_search_is_needed(struct folders *folders);
 
 /* Calls @salvage for each loss for which it is this peer's turn among the @members. It blocks. */
-void losses_search(struct losses *losses, struct folders *folders,
-		   const struct candidates_view *members, losses_salvage_fn salvage);
+void salvage_search_run(struct salvage_search *search, struct folders *folders,
+			const struct candidates_view *members, losses_salvage_fn salvage);
 
-/* Frees the memory of @losses. */
-void losses_deinit(struct losses *losses);
+/* Frees the memory of @search. */
+void salvage_search_deinit(struct salvage_search *search);

@@ -1,4 +1,4 @@
-#include "cluster/members/supply.h"
+#include "cluster/members/block_query.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -6,16 +6,16 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/fanout.h"
 #include "cluster/members/links.h"
 #include "cluster/members/others.h"
 #include "cluster/members/own_supply.h"
 #include "cluster/members/seen.h"
-#include "cluster/members/survey.h"
 #include "store/holes.h"
 #include "tracker/tracker.h"
 
 static_assert(TRACKER_QUESTION_MAX <= RPC_HOLES_BLOCKS_MAX, "a question must fit into one call");
-static_assert(OWN_SUPPLY_MS < SUPPLY_ANSWER_MS, "a busy member must not seem unreachable");
+static_assert(OWN_SUPPLY_MS < BLOCK_QUERY_ANSWER_MS, "a busy member must not seem unreachable");
 
 struct poll {
 	struct cluster *cluster;
@@ -41,7 +41,7 @@ static bool add_connected(void *arg, const struct member *member)
 	return listing->status == 0;
 }
 
-int supply_list_connected(const struct cluster *cluster, struct buf *out)
+int block_query_list_connected(const struct cluster *cluster, struct buf *out)
 {
 	struct listing listing = { .out = out };
 
@@ -49,14 +49,14 @@ int supply_list_connected(const struct cluster *cluster, struct buf *out)
 	return listing.status;
 }
 
-int supply_start_call(struct cluster *cluster, struct survey_call *call,
-		      const struct rpc_holes_request *request, int r)
+int block_query_start_call(struct cluster *cluster, struct fanout_call *call,
+			   const struct rpc_holes_request *request, int r)
 {
 	call->service = "PinTracker";
 	call->method = "Holes";
 	if (r == 0)
 		r = rpc_holes_request_encode(request, &call->argument);
-	return survey_start(cluster->surveys, call, r);
+	return fanout_start(cluster->fanouts, call, r);
 }
 
 /* ---- a poll ---- */
@@ -77,14 +77,14 @@ static void on_own_answer(void *arg, const uint8_t *supplies, size_t n)
 	end_wait(poll);
 }
 
-static void take_answer(const struct poll *poll, const struct survey_peer *member,
+static void take_answer(const struct poll *poll, const struct fanout_peer *member,
 			struct supplier *supplier)
 {
 	struct rpc_holes_reply reply;
 
-	if (member->lacks_method || member->end == SURVEY_FORBIDDEN) {
+	if (member->lacks_method || member->end == FANOUT_FORBIDDEN) {
 		supplier->kind = SUPPLIER_OPAQUE;
-	} else if (member->end != SURVEY_ANSWERED) {
+	} else if (member->end != FANOUT_ANSWERED) {
 		supplier->kind = SUPPLIER_UNREACHABLE;
 		memset(supplier->supplies, SUPPLY_LATER, poll->n_blocks);
 	} else if (rpc_holes_reply_decode(member->answer.data, member->answer.len, &reply) == 0 &&
@@ -96,7 +96,7 @@ static void take_answer(const struct poll *poll, const struct survey_peer *membe
 }
 
 /* The @members are a subset of the suppliers, in the same order. */
-static void on_answers(void *arg, struct survey_peer *members, size_t n)
+static void on_answers(void *arg, struct fanout_peer *members, size_t n)
 {
 	struct poll *poll = arg;
 
@@ -114,13 +114,14 @@ static void note_program(void *arg, const struct member *member)
 		supplier->kind = SUPPLIER_OPAQUE;
 }
 
-/* Go peers are not called, so that they have no unknown calls to log. If the survey cannot start,
+/* Go peers are not called, so that they have no unknown calls to log. If the fan-out cannot start,
  * the supplies stay unknown. */
 static void ask_members(struct poll *poll, struct cid_run blocks)
 {
-	struct survey_call call = {
-		.ms = SUPPLY_ANSWER_MS, .asks_unresponsive = true, .done = on_answers, .arg = poll
-	};
+	struct fanout_call call = { .ms = BLOCK_QUERY_ANSWER_MS,
+				    .asks_unresponsive = true,
+				    .done = on_answers,
+				    .arg = poll };
 	const struct rpc_holes_request request = { .blocks = blocks };
 	int r = 0;
 
@@ -131,12 +132,12 @@ static void ask_members(struct poll *poll, struct cid_run blocks)
 		if (supplier->kind != SUPPLIER_OPAQUE)
 			r = buf_append(&call.peers, &supplier->peer, sizeof(supplier->peer));
 	}
-	if (supply_start_call(poll->cluster, &call, &request, r) < 0)
+	if (block_query_start_call(poll->cluster, &call, &request, r) < 0)
 		poll->n_waits--;
 }
 
-int supply_ask(struct cluster *cluster, const struct buf *peers, struct cid_run blocks,
-	       supply_done done, void *arg)
+int block_query_ask(struct cluster *cluster, const struct buf *peers, struct cid_run blocks,
+		    supply_done done, void *arg)
 {
 	const struct peerid *members = (const void *)peers->data;
 	const size_t n = 1 + peers->len / sizeof(*members);
@@ -168,12 +169,12 @@ static int ask_all(struct cluster *cluster, const struct cid *blocks, size_t n, 
 		   void *arg)
 {
 	struct buf peers = BUF_INIT(0), run = BUF_INIT(0);
-	int r = supply_list_connected(cluster, &peers);
+	int r = block_query_list_connected(cluster, &peers);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = buf_append(&run, blocks[i].bytes, blocks[i].len);
 	if (r == 0)
-		r = run.len > 0 ? supply_ask(cluster, &peers, cid_run_of(&run), done, arg)
+		r = run.len > 0 ? block_query_ask(cluster, &peers, cid_run_of(&run), done, arg)
 				: -EINVAL;
 	buf_deinit(&peers);
 	buf_deinit(&run);
@@ -207,7 +208,7 @@ static void on_question_answered(void *arg, const struct supplier *suppliers, si
 	question->done(question);
 }
 
-bool supply_answer_question(struct cluster *cluster, struct block_question *question)
+bool block_query_answer_question(struct cluster *cluster, struct block_question *question)
 {
 	struct asked_question *asked = malloc(sizeof(*asked));
 
@@ -275,8 +276,8 @@ static void on_block_answered(void *arg, const struct supplier *suppliers, size_
 	free(search);
 }
 
-bool supply_find_block(struct cluster *cluster, const struct cid *block,
-		       void (*done)(void *arg, enum block_reach reach), void *arg)
+bool block_query_find_block(struct cluster *cluster, const struct cid *block,
+			    void (*done)(void *arg, enum block_reach reach), void *arg)
 {
 	struct block_search *search = malloc(sizeof(*search));
 
@@ -292,17 +293,17 @@ bool supply_find_block(struct cluster *cluster, const struct cid *block,
 /* ---- news ---- */
 
 /* A member that misses the news asks again after its usual pause. */
-static void ignore_answers(void *arg, struct survey_peer *members, size_t n)
+static void ignore_answers(void *arg, struct fanout_peer *members, size_t n)
 {
 }
 
-void supply_send_news(struct cluster *cluster, const struct peerid *peer,
-		      const struct rpc_holes_request *news)
+void block_query_send_news(struct cluster *cluster, const struct peerid *peer,
+			   const struct rpc_holes_request *news)
 {
-	struct survey_call call = { .ms = SUPPLY_ANSWER_MS,
+	struct fanout_call call = { .ms = BLOCK_QUERY_ANSWER_MS,
 				    .asks_unresponsive = true,
 				    .done = ignore_answers };
 	const int r = cluster->closing ? -ECANCELED : buf_append(&call.peers, peer, sizeof(*peer));
 
-	supply_start_call(cluster, &call, news, r);
+	block_query_start_call(cluster, &call, news, r);
 }

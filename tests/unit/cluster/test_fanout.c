@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/members/survey.h"
+#include "cluster/members/fanout.h"
 
 /* ---- simulated calls and time ---- */
 
@@ -40,7 +40,7 @@ int gorpc_call(struct gorpc *g, const struct peerid *peer, const char *service, 
 	assert_string_equal("PinTracker", service);
 	assert_string_equal("StatusAll", method);
 	assert_true(streaming);
-	assert_int_equal(SURVEY_MS, timeout_ms);
+	assert_int_equal(FANOUT_MS, timeout_ms);
 	assert_memory_equal("cid", argument, n);
 	n_requests++;
 	*r = (struct gorpc_request){ .peer = peer->bytes[0], .handler = *handler, .open = true };
@@ -70,10 +70,10 @@ static void done(size_t request, int status, enum gorpc_error type, const char *
 	requests[request].handler.done(requests[request].handler.arg, &r);
 }
 
-/* ---- a survey ---- */
+/* ---- a fan-out ---- */
 
 struct fix {
-	struct surveys all;
+	struct fanouts all;
 	char heard[256]; /* answers: "1:text 2:text " */
 	char ends[256];  /* results: "1 2(reason) 3(-) ", in the order of the peers */
 	unsigned ended;
@@ -84,7 +84,7 @@ static int setup(void **state)
 	struct fix *f = calloc(1, sizeof(*f));
 
 	assert_non_null(f);
-	surveys_init(&f->all);
+	fanouts_init(&f->all);
 	f->all.rpc = (struct gorpc *)f; /* only gorpc_call above gets it */
 	now_ms = 1000000;
 	n_requests = n_cancelled = 0;
@@ -99,7 +99,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void on_value(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n)
+static void on_value(void *arg, struct fanout_peer *peer, const uint8_t *p, size_t n)
 {
 	struct fix *f = arg;
 	size_t at = strlen(f->heard);
@@ -108,7 +108,7 @@ static void on_value(void *arg, struct survey_peer *peer, const uint8_t *p, size
 		 (const char *)p);
 }
 
-static void on_done(void *arg, struct survey_peer *peers, size_t n)
+static void on_done(void *arg, struct fanout_peer *peers, size_t n)
 {
 	struct fix *f = arg;
 
@@ -116,17 +116,17 @@ static void on_done(void *arg, struct survey_peer *peers, size_t n)
 	f->ends[0] = '\0';
 	for (size_t i = 0; i < n; i++) {
 		size_t at = strlen(f->ends);
-		const char *error = peers[i].end == SURVEY_FORBIDDEN ? "-" : peers[i].error;
+		const char *error = peers[i].end == FANOUT_FORBIDDEN ? "-" : peers[i].error;
 
 		snprintf(f->ends + at, sizeof(f->ends) - at,
-			 peers[i].end == SURVEY_ANSWERED ? "%u " : "%u(%s) ",
+			 peers[i].end == FANOUT_ANSWERED ? "%u " : "%u(%s) ",
 			 peers[i].peer.bytes[0], error);
 	}
 }
 
 static int start(struct fix *f, unsigned n)
 {
-	struct survey_call call = { "PinTracker", "StatusAll", .value = on_value, .done = on_done,
+	struct fanout_call call = { "PinTracker", "StatusAll", .value = on_value, .done = on_done,
 				    .arg = f };
 
 	assert_int_equal(0, buf_str(&call.argument, "cid"));
@@ -135,7 +135,7 @@ static int start(struct fix *f, unsigned n)
 
 		assert_int_equal(0, buf_append(&call.peers, &peer, sizeof(peer)));
 	}
-	return survey_start(&f->all, &call, 0);
+	return fanout_start(&f->all, &call, 0);
 }
 
 /* ---- tests ---- */
@@ -196,7 +196,7 @@ TEST_WITH(who_did_not_answer_in_time_is_not_asked_for_a_while, setup, teardown)
 	assert_int_equal(0, start(f, 2));
 	done(0, -ETIMEDOUT, 0, "no answer");
 	done(1, 0, 0, "");
-	now_ms += SURVEY_UNRESPONSIVE_MS - 1;
+	now_ms += FANOUT_UNRESPONSIVE_MS - 1;
 	assert_int_equal(0, start(f, 2));
 	assert_int_equal(3, n_requests);
 	assert_int_equal(2, requests[2].peer);
@@ -205,7 +205,7 @@ TEST_WITH(who_did_not_answer_in_time_is_not_asked_for_a_while, setup, teardown)
 	now_ms += 1;
 	assert_int_equal(0, start(f, 2));
 	assert_int_equal(5, n_requests);
-	surveys_abort(&f->all);
+	fanouts_abort(&f->all);
 }
 
 TEST_WITH(an_abort_ends_all_and_calls_nobody_back, setup, teardown)
@@ -214,7 +214,7 @@ TEST_WITH(an_abort_ends_all_and_calls_nobody_back, setup, teardown)
 
 	assert_int_equal(0, start(f, 2));
 	done(0, 0, 0, "");
-	surveys_abort(&f->all);
+	fanouts_abort(&f->all);
 	assert_int_equal(1, n_cancelled);
 	assert_int_equal(1, f->ended);
 	assert_string_equal("1 2(this peer is shutting down) ", f->ends);
@@ -224,7 +224,7 @@ TEST_WITH(there_are_only_so_many_at_a_time, setup, teardown)
 {
 	struct fix *f = *state;
 
-	f->all.n = SURVEYS_MAX;
+	f->all.n = FANOUTS_MAX;
 	assert_int_equal(-EAGAIN, start(f, 1));
 	assert_int_equal(0, n_requests);
 	assert_int_equal(0, f->ended);

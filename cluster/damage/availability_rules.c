@@ -1,4 +1,4 @@
-#include "cluster/damage/verdict_rules.h"
+#include "cluster/damage/availability_rules.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -35,7 +35,7 @@ struct witness *witness_find(const struct buf *witnesses, const struct peerid *p
 	return NULL;
 }
 
-struct verdict_summary *summary_find(const struct buf *summaries, const struct cid *copy)
+struct availability_summary *summary_find(const struct buf *summaries, const struct cid *copy)
 {
 	const uint64_t key = hash_short(copy->bytes, copy->len);
 	struct copy_summary *all = (void *)summaries->data;
@@ -200,7 +200,7 @@ static int summarize_copy(struct pass *pass)
 			is_awaited[i] = is_awaited[i] || waits_for(&witnesses[i], &block);
 	}
 	for (size_t i = 0; i < n_witnesses; i++) {
-		if (is_awaited[i] && entry.summary.n_awaited < VERDICT_NAMED_MAX)
+		if (is_awaited[i] && entry.summary.n_awaited < AVAILABILITY_NAMED_MAX)
 			entry.summary.awaited[entry.summary.n_awaited] = witnesses[i].peer;
 		entry.summary.n_awaited += is_awaited[i];
 	}

@@ -1,6 +1,6 @@
 /*
- * Replaces Kubo's pin of each partial copy by a frame (ipfs/walk/kubo_frame.h), so that collections
- * work. A *pass* visits the copies one at a time:
+ * Gives each partial copy a *partial pin*, so that collections work: Kubo pins a frame
+ * (ipfs/walk/kubo_partial_pin.h) in place of the root. A *pass* visits the copies one at a time:
  *   1. It builds the frame, and stores its CID, so that a crash leaves no unknown pin.
  *   2. It pins the frame, syncs Kubo's disk, and reads the frame back.
  *   3. It stores that the frame protects the copy.
@@ -17,21 +17,22 @@
  */
 #pragma once
 
-#include "ipfs/walk/kubo_frame.h"
+#include "ipfs/walk/kubo_partial_pin.h"
 #include "tracker/core/partial.h"
 #include "tracker/core/results.h"
 
 /* What a collection may delete beside garbage. */
-enum frames_urgency {
-	FRAMES_LOSE_NOTHING,
-	FRAMES_LOSE_HIDDEN,    /* the blocks that holes hide (partial.h) */
-	FRAMES_LOSE_UNCHECKED, /* also those that have arrived since the last check of their copy */
+enum partial_pin_urgency {
+	PARTIAL_PIN_LOSE_NOTHING,
+	PARTIAL_PIN_LOSE_HIDDEN, /* the blocks that holes hide (partial.h) */
+	/* also the blocks that have arrived since the last check of their copy */
+	PARTIAL_PIN_LOSE_UNCHECKED,
 };
 
 /* Receives 0 if Kubo may collect garbage, or else an error with its reason. */
-typedef void (*frames_done_fn)(struct tracker *tracker, int status, const struct err *e);
+typedef void (*partial_pin_done_fn)(struct tracker *tracker, int status, const struct err *e);
 
-struct tracker_frames {
+struct tracker_partial_pins {
 	/* The pass. */
 	bool is_passing;
 	bool checks_all;
@@ -43,8 +44,8 @@ struct tracker_frames {
 	bool has_unpinned; /* A collection can free space again. admission.c resets this. */
 
 	/* The collection that waits, if @done is set. */
-	frames_done_fn done;
-	enum frames_urgency urgency;
+	partial_pin_done_fn done;
+	enum partial_pin_urgency urgency;
 	int64_t deadline_ms;
 	bool is_cancelled;
 
@@ -55,7 +56,7 @@ struct tracker_frames {
 	bool may_change; /* The copy may get a new frame. */
 	bool may_drop;   /* The copy may go without its frame, if that is bad. */
 	struct block_marks marks;
-	struct kubo_frame frame;
+	struct kubo_partial_pin frame;
 	struct kubo_call *call;
 	struct store_batch batch;
 	struct sync_waiter sync;
@@ -63,18 +64,19 @@ struct tracker_frames {
 
 /* Does the next piece of work. Call it after runtime_schedule, and once more when the tracker has
  * begun to close. */
-void frames_continue(struct tracker *tracker);
+void partial_pin_continue(struct tracker *tracker);
 
 /* Requests a pass for a collection. @done never runs inside this function. */
-void frames_prepare_collection(struct tracker *tracker, enum frames_urgency urgency,
-			       frames_done_fn done);
+void partial_pin_prepare_collection(struct tracker *tracker, enum partial_pin_urgency urgency,
+				    partial_pin_done_fn done);
 
 /* Ends the running call, and a pass for a collection, soon. */
-void frames_cancel(struct tracker *tracker);
+void partial_pin_cancel(struct tracker *tracker);
 
 /* Returns whether a pass is working on @cid, as a copy or as its new frame. */
-static inline bool frames_has(const struct tracker_frames *frames, const struct cid *cid)
+static inline bool partial_pin_has(const struct tracker_partial_pins *partial_pins,
+				   const struct cid *cid)
 {
-	return frames->is_working &&
-	       (cid_equal(&frames->copy.cid, cid) || cid_equal(&frames->frame.cid, cid));
+	return partial_pins->is_working && (cid_equal(&partial_pins->copy.cid, cid) ||
+					    cid_equal(&partial_pins->frame.cid, cid));
 }

@@ -1,5 +1,5 @@
 /*
- * The rules by which a hearing (verdicts.h) judges holes:
+ * The rules by which a hearing (availability.h) judges holes:
  *   1. A hole that a reachable machine has is not lost, and gets no other verdict.
  *   2. Any other verdict needs this peer's own denial in the same hearing.
  *   3. A hole is lost if each awaited member has denied it.
@@ -11,7 +11,7 @@
  */
 #pragma once
 
-#include "cluster/damage/verdicts.h"
+#include "cluster/damage/availability.h"
 #include "store/store.h"
 #include "types/cid_set.h"
 #include "util/buf.h"
@@ -23,15 +23,15 @@ struct witness {
 	struct peerid peer;
 	bool is_awaited; /* It is not removed, and has not been silent for too long. */
 	struct cid_set denied;
-	/* For an opaque member (supply.h): the monotonic time since which its Kubo has been asked
-	 * for the holes over a connection, or 0. */
+	/* For an opaque member (block_query.h): the monotonic time since which its Kubo has been
+	 * asked for the holes over a connection, or 0. */
 	int64_t linked_ms;
 	bool has_method; /* It has answered the last call. */
 };
 
 struct copy_summary {
 	uint64_t key; /* hash_short of the CID */
-	struct verdict_summary summary;
+	struct availability_summary summary;
 };
 
 /* A buffer of CIDs has the form of a struct cid_run. */
@@ -63,7 +63,7 @@ struct hearing {
 struct witness *witness_find(const struct buf *witnesses, const struct peerid *peer);
 
 /* Returns the entry of @copy in the array @summaries, or NULL. */
-struct verdict_summary *summary_find(const struct buf *summaries, const struct cid *copy);
+struct availability_summary *summary_find(const struct buf *summaries, const struct cid *copy);
 
 /* Lists the holes of the copies that this peer keeps. @known has the holes of the previous
  * hearing. */

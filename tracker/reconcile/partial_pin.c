@@ -1,4 +1,4 @@
-#include "tracker/reconcile/frames.h"
+#include "tracker/reconcile/partial_pin.h"
 
 #include <errno.h>
 #include <string.h>
@@ -14,12 +14,12 @@
 
 static struct tracker *tracker_of(struct store_batch *batch)
 {
-	return container_of(batch, struct tracker, frames.batch);
+	return container_of(batch, struct tracker, partial_pins.batch);
 }
 
 static bool is_stopped(const struct tracker *tracker)
 {
-	return tracker->closing || tracker->frames.is_cancelled;
+	return tracker->closing || tracker->partial_pins.is_cancelled;
 }
 
 /* Returns whether something else works on @cid, and may rely on Kubo's pin of it. */
@@ -31,7 +31,8 @@ static bool is_in_use(struct tracker *tracker, const struct cid *cid)
 	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
 		if (cid_equal(&recheck->cid, cid))
 			return true;
-	return rescue_has(tracker, cid) || keep_forbids_unpin(tracker, cid, KEEP_EXCEPT_FOR_FRAME);
+	return restore_pins_has(tracker, cid) ||
+	       keep_forbids_unpin(tracker, cid, KEEP_EXCEPT_FOR_FRAME);
 }
 
 static bool may_frame(struct tracker *tracker, const struct store_txn *txn,
@@ -45,33 +46,33 @@ static bool may_frame(struct tracker *tracker, const struct store_txn *txn,
 
 static void begin_work(struct tracker *tracker)
 {
-	tracker->frames.is_working = true;
+	tracker->partial_pins.is_working = true;
 	runtime_ref(tracker);
 }
 
 /* @e may be NULL. */
 static void end_work(struct tracker *tracker, int status, const struct err *e)
 {
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	if (status < 0 && frames->error.code == 0)
-		err_set(&frames->error, status,
+	if (status < 0 && partial_pins->error.code == 0)
+		err_set(&partial_pins->error, status,
 			"could not protect the other blocks of %.200s, which lacks some: %s",
-			cid_text(&frames->copy.cid).s, e ? e->msg : strerror(-status));
-	block_marks_deinit(&frames->marks);
-	buf_deinit(&frames->frame.bytes);
-	buf_deinit(&frames->frame.ends);
-	frames->is_working = false;
-	frames->call = NULL;
+			cid_text(&partial_pins->copy.cid).s, e ? e->msg : strerror(-status));
+	block_marks_deinit(&partial_pins->marks);
+	buf_deinit(&partial_pins->frame.bytes);
+	buf_deinit(&partial_pins->frame.ends);
+	partial_pins->is_working = false;
+	partial_pins->call = NULL;
 	if (tracker->closing)
-		frames_continue(tracker);
+		partial_pin_continue(tracker);
 	runtime_schedule(tracker);
 	runtime_unref(tracker);
 }
 
 static bool end_if_failed(struct tracker *tracker, int status, const struct err *e)
 {
-	tracker->frames.call = NULL;
+	tracker->partial_pins.call = NULL;
 	if (status == 0 && !is_stopped(tracker))
 		return false;
 	end_work(tracker, status, e);
@@ -88,9 +89,9 @@ static void check_started(struct tracker *tracker, int r)
 static void submit(struct tracker *tracker, int (*write)(struct store_txn *, struct store_batch *),
 		   void (*done)(struct store_batch *, int))
 {
-	tracker->frames.batch.fn = write;
-	tracker->frames.batch.done = done;
-	store_submit(tracker->opt.store, &tracker->frames.batch);
+	tracker->partial_pins.batch.fn = write;
+	tracker->partial_pins.batch.done = done;
+	store_submit(tracker->opt.store, &tracker->partial_pins.batch);
 }
 
 static void on_last_batch(struct store_batch *batch, int status)
@@ -103,53 +104,53 @@ static void on_root_unpinned(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 
-	tracker->frames.has_unpinned = true;
+	tracker->partial_pins.has_unpinned = true;
 	end_work(tracker, status == -ENOENT ? 0 : status, e);
 }
 
 static void unpin_root(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	if (end_if_failed(tracker, status == -ENOENT ? 0 : status, e))
 		return;
-	if (keep_forbids_unpin(tracker, &frames->copy.cid, KEEP_EXCEPT_FOR_FRAME))
+	if (keep_forbids_unpin(tracker, &partial_pins->copy.cid, KEEP_EXCEPT_FOR_FRAME))
 		end_work(tracker, -EBUSY, NULL);
 	else
-		check_started(tracker, kubo_pin_rm(tracker->opt.kubo, &frames->copy.cid,
-						   on_root_unpinned, tracker, &frames->call));
+		check_started(tracker, kubo_pin_rm(tracker->opt.kubo, &partial_pins->copy.cid,
+						   on_root_unpinned, tracker, &partial_pins->call));
 }
 
 /* The former frame is in the unpin queue, but that rests during a collection. */
 static void on_frame_written(struct store_batch *batch, int status)
 {
 	struct tracker *tracker = tracker_of(batch);
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	if (status < 0 || is_stopped(tracker) || !cid_defined(&frames->copy.frame))
+	if (status < 0 || is_stopped(tracker) || !cid_defined(&partial_pins->copy.frame))
 		unpin_root(tracker, status, NULL);
 	else
-		check_started(tracker, kubo_pin_rm(tracker->opt.kubo, &frames->copy.frame,
-						   unpin_root, tracker, &frames->call));
+		check_started(tracker, kubo_pin_rm(tracker->opt.kubo, &partial_pins->copy.frame,
+						   unpin_root, tracker, &partial_pins->call));
 }
 
 /* Stores the new frame as the next one, or else as the present one if it is the next one already.
  */
 static int write_frame(struct store_txn *txn, struct store_batch *batch)
 {
-	const struct tracker_frames *frames = &tracker_of(batch)->frames;
+	const struct tracker_partial_pins *partial_pins = &tracker_of(batch)->partial_pins;
 	struct partial_copy copy;
 
-	if (!partial_read(txn, &frames->copy.cid, &copy) || !copy.is_surveyed)
+	if (!partial_read(txn, &partial_pins->copy.cid, &copy) || !copy.is_surveyed)
 		return -ESTALE;
-	if (cid_equal(&copy.next_frame, &frames->frame.cid)) {
+	if (cid_equal(&copy.next_frame, &partial_pins->frame.cid)) {
 		cid_copy(&copy.frame, &copy.next_frame);
 		copy.next_frame.len = 0;
 		copy.is_framed = true;
 		copy.has_root_pin = false;
 	} else {
-		cid_copy(&copy.next_frame, &frames->frame.cid);
+		cid_copy(&copy.next_frame, &partial_pins->frame.cid);
 		copy.is_framed = false;
 	}
 	return holes_update(txn, &copy);
@@ -175,9 +176,9 @@ static int commit_frame(struct store_txn *none, struct store_batch *batch)
 
 static void submit_frame(struct tracker *tracker, void (*done)(struct store_batch *, int))
 {
-	tracker->frames.batch.fn = commit_frame;
-	tracker->frames.batch.done = done;
-	store_submit_job(tracker->opt.store, &tracker->frames.batch);
+	tracker->partial_pins.batch.fn = commit_frame;
+	tracker->partial_pins.batch.done = done;
+	store_submit_job(tracker->opt.store, &tracker->partial_pins.batch);
 }
 
 static void on_read_back(void *tracker, int status, const struct err *e)
@@ -188,38 +189,40 @@ static void on_read_back(void *tracker, int status, const struct err *e)
 
 static void on_synced(struct sync_waiter *waiter, const struct err *result)
 {
-	struct tracker *tracker = container_of(waiter, struct tracker, frames.sync);
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker *tracker = container_of(waiter, struct tracker, partial_pins.sync);
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	if (!end_if_failed(tracker, result->code, result))
-		check_started(tracker, kubo_frame_check(tracker->opt.kubo, &frames->frame.cid,
-							on_read_back, tracker, &frames->call));
+		check_started(tracker,
+			      kubo_partial_pin_check(tracker->opt.kubo, &partial_pins->frame.cid,
+						     on_read_back, tracker, &partial_pins->call));
 }
 
 static void on_pinned(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 
-	tracker->frames.sync.done = on_synced;
+	tracker->partial_pins.sync.done = on_synced;
 	if (!end_if_failed(tracker, status, e))
-		results_await_sync(tracker, &tracker->frames.sync);
+		results_await_sync(tracker, &tracker->partial_pins.sync);
 }
 
 static void on_next_frame_written(struct store_batch *batch, int status)
 {
 	struct tracker *tracker = tracker_of(batch);
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	if (!end_if_failed(tracker, status, NULL))
-		check_started(tracker, kubo_frame_pin(tracker->opt.kubo, &frames->frame, on_pinned,
-						      tracker, &frames->call));
+		check_started(tracker,
+			      kubo_partial_pin_add(tracker->opt.kubo, &partial_pins->frame,
+						   on_pinned, tracker, &partial_pins->call));
 }
 
 static int write_damage(struct store_txn *txn, struct store_batch *batch)
 {
 	struct tracker *tracker = tracker_of(batch);
 
-	return verified_distrust_survey(txn, tracker, &tracker->frames.copy.cid);
+	return verified_distrust_survey(txn, tracker, &tracker->partial_pins.copy.cid);
 }
 
 static void on_damage_written(struct store_batch *batch, int status)
@@ -230,7 +233,7 @@ static void on_damage_written(struct store_batch *batch, int status)
 
 static int write_forgotten(struct store_txn *txn, struct store_batch *batch)
 {
-	return holes_del(txn, &tracker_of(batch)->frames.copy.cid);
+	return holes_del(txn, &tracker_of(batch)->partial_pins.copy.cid);
 }
 
 static void on_built(void *arg, int status, const struct err *e)
@@ -238,15 +241,15 @@ static void on_built(void *arg, int status, const struct err *e)
 	const bool is_damaged = status == -ENOENT || status == -EBADMSG;
 	struct tracker *tracker = arg;
 
-	tracker->frames.call = NULL;
+	tracker->partial_pins.call = NULL;
 	/* No check will ever correct the survey of a copy that nothing keeps. */
-	if (!tracker->frames.is_kept && (is_damaged || status == -EEXIST)) {
+	if (!tracker->partial_pins.is_kept && (is_damaged || status == -EEXIST)) {
 		submit(tracker, write_forgotten, on_last_batch);
 		return;
 	}
 	/* Each pass gets here, so retries of all copies could keep this one from its turn. */
 	if (status == -EEXIST)
-		cid_copy(&tracker->mending.filled, &tracker->frames.copy.cid);
+		cid_copy(&tracker->repair.filled, &tracker->partial_pins.copy.cid);
 	if (is_damaged)
 		submit(tracker, write_damage, on_damage_written);
 	else if (!end_if_failed(tracker, status, e))
@@ -257,24 +260,25 @@ static void on_built(void *arg, int status, const struct err *e)
  * stays until the next check. */
 static void build(struct tracker *tracker, bool is_root_pinned)
 {
-	struct tracker_frames *frames = &tracker->frames;
-	const struct kubo_frame_options opt = {
-		.root = &frames->copy.cid,
-		.marks = &frames->marks,
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
+	const struct kubo_partial_pin_options opt = {
+		.root = &partial_pins->copy.cid,
+		.marks = &partial_pins->marks,
 		.repository = tracker->space.blocks.s[0] ? &tracker->space.repository : NULL,
-		.confirms_holes = is_root_pinned && !(frames->is_for_collection &&
-						      frames->urgency == FRAMES_LOSE_UNCHECKED),
+		.confirms_holes =
+		    is_root_pinned && !(partial_pins->is_for_collection &&
+					partial_pins->urgency == PARTIAL_PIN_LOSE_UNCHECKED),
 	};
 	struct store_txn *txn;
 	int r = store_read(tracker->opt.store, &txn);
 
 	if (r == 0) {
-		r = tracker_read_marks(txn, opt.root, &frames->marks, NULL);
+		r = tracker_read_marks(txn, opt.root, &partial_pins->marks, NULL);
 		store_read_end(txn);
 	}
 	if (r == 0)
-		r = kubo_frame_build(tracker->opt.kubo, &opt, &frames->frame, on_built, tracker,
-				     &frames->call);
+		r = kubo_partial_pin_build(tracker->opt.kubo, &opt, &partial_pins->frame, on_built,
+					   tracker, &partial_pins->call);
 	if (r < 0)
 		on_built(tracker, r, NULL);
 }
@@ -283,11 +287,11 @@ static void build(struct tracker *tracker, bool is_root_pinned)
 static void on_root_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct tracker *tracker = arg;
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	if (end_if_failed(tracker, status, e))
 		return;
-	if (kind == KUBO_RECURSIVE || !frames->copy.is_framed)
+	if (kind == KUBO_RECURSIVE || !partial_pins->copy.is_framed)
 		build(tracker, kind == KUBO_RECURSIVE);
 	else
 		end_work(tracker, 0, NULL);
@@ -295,10 +299,11 @@ static void on_root_kind(void *arg, int status, enum kubo_pin_kind kind, const s
 
 static void ask_for_root(struct tracker *tracker)
 {
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	check_started(tracker, kubo_pin_ls_one(tracker->opt.kubo, &frames->copy.cid, KUBO_RECURSIVE,
-					       on_root_kind, tracker, &frames->call));
+	check_started(tracker,
+		      kubo_pin_ls_one(tracker->opt.kubo, &partial_pins->copy.cid, KUBO_RECURSIVE,
+				      on_root_kind, tracker, &partial_pins->call));
 }
 
 /* A copy without its root and without a survey can get no new frame. So its bad frame is dropped,
@@ -307,7 +312,8 @@ static int write_frameless(struct store_txn *txn, struct store_batch *batch)
 {
 	struct partial_copy copy;
 
-	if (!partial_read(txn, &tracker_of(batch)->frames.copy.cid, &copy) || copy.is_surveyed)
+	if (!partial_read(txn, &tracker_of(batch)->partial_pins.copy.cid, &copy) ||
+	    copy.is_surveyed)
 		return -ESTALE;
 	copy.frame.len = 0;
 	copy.is_framed = false;
@@ -317,14 +323,15 @@ static int write_frameless(struct store_txn *txn, struct store_batch *batch)
 static void on_frame_checked(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 	const bool is_bad = status == -ENOENT || status == -EIO;
 
-	if (end_if_failed(tracker, is_bad && (frames->may_change || frames->may_drop) ? 0 : status,
-			  e))
+	if (end_if_failed(
+		tracker,
+		is_bad && (partial_pins->may_change || partial_pins->may_drop) ? 0 : status, e))
 		return;
-	frames->copy.is_framed &= !is_bad;
-	if (frames->may_change)
+	partial_pins->copy.is_framed &= !is_bad;
+	if (partial_pins->may_change)
 		ask_for_root(tracker);
 	else if (is_bad)
 		submit(tracker, write_frameless, on_last_batch);
@@ -343,7 +350,7 @@ static bool is_obsolete(const struct store_txn *txn, const struct cid *cid)
 /* Release 0.2.0 takes a handover copy with a frame for gone, and deletes its check record. */
 static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 {
-	const struct cid *cid = &tracker_of(batch)->frames.copy.cid;
+	const struct cid *cid = &tracker_of(batch)->partial_pins.copy.cid;
 	struct check_record record;
 	struct pin_row row;
 	int r;
@@ -362,58 +369,62 @@ static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 static void on_unkept_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct tracker *tracker = arg;
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	if (end_if_failed(tracker, status, e))
 		return;
 	if (kind == KUBO_UNPINNED)
 		submit(tracker, write_forgotten, on_last_batch);
-	else if (frames->may_change && frames->copy.is_framed)
-		check_started(tracker, kubo_frame_check(tracker->opt.kubo, &frames->copy.frame,
-							on_frame_checked, tracker, &frames->call));
+	else if (partial_pins->may_change && partial_pins->copy.is_framed)
+		check_started(tracker, kubo_partial_pin_check(
+					   tracker->opt.kubo, &partial_pins->copy.frame,
+					   on_frame_checked, tracker, &partial_pins->call));
 	else
 		on_frame_checked(tracker, 0, NULL);
 }
 
 /* ---- a pass ---- */
 
-/* Starts the work that frames.copy needs, if any. Returns false if the pass has to wait for it. */
+/* Starts the work that partial_pins.copy needs, if any. Returns false if the pass has to wait for
+ * it. */
 static bool visit(struct tracker *tracker, const struct store_txn *txn)
 {
-	struct tracker_frames *frames = &tracker->frames;
-	const struct partial_copy *copy = &frames->copy;
-	const struct cid *pin = partial_pin(copy);
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
+	const struct partial_copy *copy = &partial_pins->copy;
+	const struct cid *pin = partial_pinned_cid(copy);
 	bool is_free;
 
-	if (copy->is_framed && !frames->checks_all)
+	if (copy->is_framed && !partial_pins->checks_all)
 		return true;
 	is_free = !is_in_use(tracker, &copy->cid);
-	if (!is_free && !copy->is_framed && frames->is_for_collection &&
-	    clock_mono_ms() < frames->deadline_ms)
+	if (!is_free && !copy->is_framed && partial_pins->is_for_collection &&
+	    clock_mono_ms() < partial_pins->deadline_ms)
 		return false;
-	frames->is_kept = keep_stored_reasons(tracker, txn, &copy->cid) & KEEP_AS_COPY;
-	frames->may_change = is_free && may_frame(tracker, txn, copy);
-	frames->may_drop = is_free && !copy->has_root && !copy->is_surveyed &&
-			   !partial_hides_blocks(tracker, txn, copy);
-	frames->is_complete &= frames->may_change ||
-			       (copy->is_framed && holes_are_current(txn, copy)) ||
-			       !(copy->is_surveyed || copy->has_root_pin);
+	partial_pins->is_kept = keep_stored_reasons(tracker, txn, &copy->cid) & KEEP_AS_COPY;
+	partial_pins->may_change = is_free && may_frame(tracker, txn, copy);
+	partial_pins->may_drop = is_free && !copy->has_root && !copy->is_surveyed &&
+				 !partial_hides_blocks(tracker, txn, copy);
+	partial_pins->is_complete &= partial_pins->may_change ||
+				     (copy->is_framed && holes_are_current(txn, copy)) ||
+				     !(copy->is_surveyed || copy->has_root_pin);
 	if (is_obsolete(txn, &copy->cid)) {
 		begin_work(tracker);
 		submit(tracker, write_obsolete, on_last_batch);
-	} else if (!frames->is_kept) {
-		if (!is_free || !frames->checks_all)
+	} else if (!partial_pins->is_kept) {
+		if (!is_free || !partial_pins->checks_all)
 			return true;
 		begin_work(tracker);
-		check_started(tracker, kubo_pin_ls_one(tracker->opt.kubo, pin, KUBO_RECURSIVE,
-						       on_unkept_kind, tracker, &frames->call));
-	} else if (frames->may_change && !copy->is_framed) {
+		check_started(tracker,
+			      kubo_pin_ls_one(tracker->opt.kubo, pin, KUBO_RECURSIVE,
+					      on_unkept_kind, tracker, &partial_pins->call));
+	} else if (partial_pins->may_change && !copy->is_framed) {
 		begin_work(tracker);
 		ask_for_root(tracker);
-	} else if (frames->checks_all && pin == &copy->frame) {
+	} else if (partial_pins->checks_all && pin == &copy->frame) {
 		begin_work(tracker);
-		check_started(tracker, kubo_frame_check(tracker->opt.kubo, pin, on_frame_checked,
-							tracker, &frames->call));
+		check_started(tracker,
+			      kubo_partial_pin_check(tracker->opt.kubo, pin, on_frame_checked,
+						     tracker, &partial_pins->call));
 	}
 	return true;
 }
@@ -426,15 +437,16 @@ static int write_collection(struct store_txn *txn, struct store_batch *batch)
 static void begin_pass(struct tracker *tracker)
 {
 	struct tracker_partials *partials = &tracker->partials;
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	frames->is_passing = frames->is_complete = true;
-	frames->is_for_collection = frames->done != NULL;
-	frames->checks_all = frames->is_for_collection || partials->frame_checks_are_due;
+	partial_pins->is_passing = partial_pins->is_complete = true;
+	partial_pins->is_for_collection = partial_pins->done != NULL;
+	partial_pins->checks_all =
+	    partial_pins->is_for_collection || partials->frame_checks_are_due;
 	partials->frames_are_due = partials->frame_checks_are_due = false;
-	frames->after.len = frames->copy.cid.len = 0;
-	frames->error.code = 0;
-	if (frames->is_for_collection && frames->urgency != FRAMES_LOSE_NOTHING &&
+	partial_pins->after.len = partial_pins->copy.cid.len = 0;
+	partial_pins->error.code = 0;
+	if (partial_pins->is_for_collection && partial_pins->urgency != PARTIAL_PIN_LOSE_NOTHING &&
 	    !is_stopped(tracker)) {
 		begin_work(tracker);
 		submit(tracker, write_collection, on_last_batch);
@@ -443,41 +455,41 @@ static void begin_pass(struct tracker *tracker)
 
 static void end_pass(struct tracker *tracker)
 {
-	struct tracker_frames *frames = &tracker->frames;
-	const frames_done_fn done = frames->done;
-	struct err error = frames->error;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
+	const partial_pin_done_fn done = partial_pins->done;
+	struct err error = partial_pins->error;
 
-	frames->is_passing = false;
+	partial_pins->is_passing = false;
 	if (error.code < 0) {
 		log_dbg("%s", error.msg);
-		frames->resume_ms = clock_mono_ms() + RETRY_MS;
+		partial_pins->resume_ms = clock_mono_ms() + RETRY_MS;
 		tracker->partials.frame_checks_are_due = true;
 	}
-	if (!frames->is_for_collection)
+	if (!partial_pins->is_for_collection)
 		return;
 	if (is_stopped(tracker))
 		err_sys(&error, -ECANCELED, "starting garbage collection");
-	frames->done = NULL;
-	frames->is_cancelled = false;
+	partial_pins->done = NULL;
+	partial_pins->is_cancelled = false;
 	done(tracker, error.code, &error);
 }
 
 /* Returns whether the pass has reached its end. */
 static bool search(struct tracker *tracker)
 {
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 	struct store_txn *txn;
 	int r = store_read(tracker->opt.store, &txn);
 
 	if (r == 0) {
-		while (!frames->is_working &&
-		       (r = holes_next_copy(txn, &frames->after, &frames->copy)) == 0 &&
+		while (!partial_pins->is_working &&
+		       (r = holes_next_copy(txn, &partial_pins->after, &partial_pins->copy)) == 0 &&
 		       visit(tracker, txn))
-			cid_copy(&frames->after, &frames->copy.cid);
+			cid_copy(&partial_pins->after, &partial_pins->copy.cid);
 		store_read_end(txn);
 	}
 	if (r < 0 && r != -ENOENT)
-		err_sys(&frames->error, r, "cannot read which copies lack blocks");
+		err_sys(&partial_pins->error, r, "cannot read which copies lack blocks");
 	return r < 0;
 }
 
@@ -489,37 +501,38 @@ static bool is_due(const struct tracker *tracker)
 	return (partials->frames_are_due || partials->frame_checks_are_due) &&
 	       partials->n_copies > 0 && tracker->monitor.known.compared &&
 	       !tracker->space.gc.is_running && !tracker->closing &&
-	       clock_mono_ms() >= tracker->frames.resume_ms;
+	       clock_mono_ms() >= tracker->partial_pins.resume_ms;
 }
 
-void frames_continue(struct tracker *tracker)
+void partial_pin_continue(struct tracker *tracker)
 {
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	if (frames->is_working)
+	if (partial_pins->is_working)
 		return;
-	if (frames->done ? !frames->is_passing || !frames->is_for_collection
-			 : !frames->is_passing && is_due(tracker))
+	if (partial_pins->done ? !partial_pins->is_passing || !partial_pins->is_for_collection
+			       : !partial_pins->is_passing && is_due(tracker))
 		begin_pass(tracker);
-	if (frames->is_passing && !frames->is_working && (is_stopped(tracker) || search(tracker)))
+	if (partial_pins->is_passing && !partial_pins->is_working &&
+	    (is_stopped(tracker) || search(tracker)))
 		end_pass(tracker);
 }
 
-void frames_prepare_collection(struct tracker *tracker, enum frames_urgency urgency,
-			       frames_done_fn done)
+void partial_pin_prepare_collection(struct tracker *tracker, enum partial_pin_urgency urgency,
+				    partial_pin_done_fn done)
 {
-	tracker->frames.done = done;
-	tracker->frames.urgency = urgency;
-	tracker->frames.deadline_ms = clock_mono_ms() + PATIENCE_MS;
+	tracker->partial_pins.done = done;
+	tracker->partial_pins.urgency = urgency;
+	tracker->partial_pins.deadline_ms = clock_mono_ms() + PATIENCE_MS;
 	runtime_schedule(tracker);
 }
 
-void frames_cancel(struct tracker *tracker)
+void partial_pin_cancel(struct tracker *tracker)
 {
-	struct tracker_frames *frames = &tracker->frames;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
-	frames->is_cancelled = frames->done != NULL;
-	if (frames->call)
-		kubo_cancel(frames->call);
+	partial_pins->is_cancelled = partial_pins->done != NULL;
+	if (partial_pins->call)
+		kubo_cancel(partial_pins->call);
 	runtime_schedule(tracker);
 }

@@ -16,8 +16,8 @@ struct place;
  * the entry's CID, and *@ret_size to the total size of the entry's blocks. @folder is the node of
  * the IPFS folder; it serves for read-ahead, and may be NULL. Returns 0, CONTENT_WAIT, -ENOENT or
  * another -errno. */
-int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
-		const char *name, struct cid *ret_cid, uint64_t *ret_size);
+int readdir_find(struct content_task *task, const struct cid *cid, struct node *folder,
+		 const char *name, struct cid *ret_cid, uint64_t *ret_size);
 
 /*
  * Loads the entries of a folder into @listing, with the changes of the overlay applied. @place
@@ -29,13 +29,13 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
  * Returns 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next call continues to fill @listing,
  * or starts over if the folder's CID has changed.
  */
-int folder_list(struct content_task *task, struct folder_listing *listing,
-		const struct place *place, const char *name);
+int readdir_list(struct content_task *task, struct folder_listing *listing,
+		 const struct place *place, const char *name);
 
 /*
  * Appends the entries of two stored folders to the two @sides, except for the entries in shards
  * that both folders have. An empty CID stands for an empty folder. Returns 0, -errno, or
  * CONTENT_WAIT, after which the next call continues.
  */
-int folder_list_unshared(struct content_task *task, struct folder_listing sides[2],
-			 const struct cid folders[2]);
+int readdir_list_unshared(struct content_task *task, struct folder_listing sides[2],
+			  const struct cid folders[2]);

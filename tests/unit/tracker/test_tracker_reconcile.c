@@ -25,7 +25,7 @@ TEST_WITH(what_kubo_has_is_marked_without_a_call_each, fix_setup, fix_teardown)
 	}
 	fix_now_ns += NS_PER_S;
 	fix_start(f);
-	f->t->rounds.surveyed_epoch = 0;
+	f->t->reconciler.surveyed_epoch = 0;
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
 	for (unsigned i = 0; i < 3; i++) /* requested just now, and not pinned in Kubo yet */
 		fix_add(f, MANY + i);
@@ -121,7 +121,7 @@ TEST_WITH(a_changed_pinset_causes_no_retries_of_what_has_failed, fix_setup, fix_
 	fix_after(f, 1);
 	assert_int_equal(2, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
 	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_RM));
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 0);
 	fix_after(f, 1);
 	assert_int_equal(3, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
@@ -203,7 +203,7 @@ TEST_WITH(a_round_finds_what_kubo_lost_and_pins_it_again, fix_setup, fix_teardow
 	fix_now_ns += NS_PER_S;
 	fix_set_kubo(f, 99, KUBO_UNPINNED);
 	fix_set_kubo(f, 98, KUBO_RECURSIVE); /* another kind than the pin requires */
-	tracker_round(f->t);
+	tracker_reconcile(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(2, f->changed[STATUS_UNEXPECTEDLY_UNPINNED]);
 	assert_int_equal(STATUS_UNEXPECTEDLY_UNPINNED, fix_status(f, serial).status);
@@ -277,13 +277,13 @@ TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup,
 	assert_int_equal(0, getrlimit(RLIMIT_FSIZE, &usual));
 	full = (struct rlimit){ 0, usual.rlim_max };
 	assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &full));
-	round_request(f->t);
-	while (f->t->rounds.current && kubo_fake_calls(f->kubo, KUBO_FAKE_LS) < 10)
+	reconcile_request(f->t);
+	while (f->t->reconciler.current && kubo_fake_calls(f->kubo, KUBO_FAKE_LS) < 10)
 		fix_step(f);
 	assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &usual));
 	assert_int_equal(4, kubo_fake_calls(f->kubo, KUBO_FAKE_LS));
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
-	f->t->rounds.ended_ms -= 10000; /* long before pin_recover_interval */
+	f->t->reconciler.ended_ms -= 10000; /* long before pin_recover_interval */
 	fix_after(f, 0);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 }
@@ -302,13 +302,13 @@ TEST_WITH(a_periodic_round_writes_only_if_it_finds_work, fix_setup, fix_teardown
 	fix_now_ns += NS_PER_S;
 	fix_mono_ms += 1000;
 	committed_ms = store_progress_ms(f->s.store);
-	round_request_periodic(f->t);
+	reconcile_request_periodic(f->t);
 	fix_settle(f, 0);
-	assert_null(f->t->rounds.current);
+	assert_null(f->t->reconciler.current);
 	assert_int_equal(committed_ms, store_progress_ms(f->s.store));
 
 	fix_set_kubo(f, 1, KUBO_UNPINNED);
-	round_request_periodic(f->t);
+	reconcile_request_periodic(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(1, f->changed[STATUS_UNEXPECTEDLY_UNPINNED]);
 }

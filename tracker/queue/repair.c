@@ -1,9 +1,9 @@
-#include "tracker/queue/mending.h"
+#include "tracker/queue/repair.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-#include "store/hearsay.h"
+#include "store/remote_damage.h"
 #include "tracker/tracker_internal.h"
 #include "util/clock.h"
 
@@ -87,53 +87,53 @@ static void ask_if_stalled(struct op *op)
 
 static void on_checked(struct recheck *recheck, enum recheck_result result)
 {
-	runtime_schedule(container_of(recheck, struct tracker, mending.recheck));
+	runtime_schedule(container_of(recheck, struct tracker, repair.recheck));
 }
 
 /* Starts the check of @cid if it needs one. Returns false if the search has to wait for it. */
 static bool consider(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid,
 		     const struct keep_place *place)
 {
-	struct tracker_mending *mending = &tracker->mending;
+	struct tracker_repair *repair = &tracker->repair;
 	struct check_record record;
 	struct partial_copy copy;
 	const bool is_partial = partial_read(txn, cid, &copy);
 
 	checks_get(txn, cid, &record);
-	if (is_partial ? (record.is_gone || holes_are_current(txn, &copy)) && !mending->retries
+	if (is_partial ? (record.is_gone || holes_are_current(txn, &copy)) && !repair->retries
 		       : record.is_gone || record.damaged_ns == 0)
 		return true;
 	if (keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET)
 		return true;
 	if (recheck_must_wait(tracker, cid))
 		return false;
-	recheck_prepare_history(tracker, txn, &mending->recheck, cid, &mending->place, place, 0);
-	if (mending->retries)
-		mending->recheck.check.known_holes = &tracker->partials.lost;
-	mending->recheck.done = on_checked;
-	recheck_start(tracker, &mending->recheck);
+	recheck_prepare_history(tracker, txn, &repair->recheck, cid, &repair->place, place, 0);
+	if (repair->retries)
+		repair->recheck.check.known_holes = &tracker->partials.lost;
+	repair->recheck.done = on_checked;
+	recheck_start(tracker, &repair->recheck);
 	return true;
 }
 
 static void search(struct tracker *tracker, const struct store_txn *txn)
 {
-	struct tracker_mending *mending = &tracker->mending;
+	struct tracker_repair *repair = &tracker->repair;
 	struct cid cid;
 
-	for (int i = 0; mending->is_searching && !mending->recheck.is_running; i++) {
-		struct keep_place place = mending->place;
+	for (int i = 0; repair->is_searching && !repair->recheck.is_running; i++) {
+		struct keep_place place = repair->place;
 
 		if (i == ROWS_AT_ONCE) {
 			runtime_schedule_in(tracker, 1);
 			return;
 		}
-		if (keep_next(txn, mending->list, &place, &cid) < 0) {
-			mending->is_searching = mending->list++ != KEEP_LIST_PARTS;
+		if (keep_next(txn, repair->list, &place, &cid) < 0) {
+			repair->is_searching = repair->list++ != KEEP_LIST_PARTS;
 			place = (struct keep_place){ .serial = 0 };
 		} else if (cid_defined(&cid) && !consider(tracker, txn, &cid, &place)) {
 			return;
 		}
-		mending->place = place;
+		repair->place = place;
 	}
 }
 
@@ -169,19 +169,20 @@ static void retry(struct tracker *tracker, const struct store_txn *txn, const st
 
 static void retry_filled(struct tracker *tracker)
 {
-	struct cid *cid = &tracker->mending.filled;
+	struct cid *cid = &tracker->repair.filled;
 	struct store_txn *txn;
 
 	if (!cid_defined(cid) || store_read(tracker->opt.store, &txn) < 0)
 		return;
 	if (!(keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET))
-		tracker->mending.retries_next = tracker->partials.history_is_due = true;
+		tracker->repair.retries_next = tracker->partials.history_is_due = true;
 	retry(tracker, txn, cid);
 	cid->len = 0;
 	store_read_end(txn);
 }
 
-static void retry_heard(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+static void retry_remote_damage(struct tracker *tracker, const struct store_txn *txn,
+				const struct cid *cid)
 {
 	struct partial_copy own;
 	struct status_row status;
@@ -193,31 +194,32 @@ static void retry_heard(struct tracker *tracker, const struct store_txn *txn, co
 	    status_get(txn, row.serial, &status) < 0)
 		return;
 	op = ops_find(tracker, false, row.serial);
-	if (op && !op->holes.is_heard)
+	if (op && !op->holes.has_remote_damage)
 		tracker_restart_fetch(tracker, cid);
 	if (status.status == STATUS_PIN_ERROR)
 		tracker_recover(tracker, cid);
 }
 
-void mending_note_hearsay(struct tracker *tracker)
+void repair_note_remote_damage(struct tracker *tracker)
 {
-	struct bulletin_copy copy;
+	struct damage_report_copy copy;
 	struct store_txn *txn;
 
 	if (tracker->closing || !partial_may_copy(tracker) ||
 	    store_read(tracker->opt.store, &txn) < 0)
 		return;
-	for (struct bulletin rest = hearsay_get(txn); bulletin_next_copy(&rest, &copy);)
+	for (struct damage_report rest = remote_damage_get(txn);
+	     damage_report_next_copy(&rest, &copy);)
 		if (copy.has_root)
-			retry_heard(tracker, txn, &copy.cid);
+			retry_remote_damage(tracker, txn, &copy.cid);
 	store_read_end(txn);
 }
 
 /* ---- starting the work ---- */
 
-void mending_continue(struct tracker *tracker)
+void repair_continue(struct tracker *tracker)
 {
-	struct tracker_mending *mending = &tracker->mending;
+	struct tracker_repair *repair = &tracker->repair;
 	struct store_txn *txn;
 
 	if (tracker->closing)
@@ -225,13 +227,13 @@ void mending_continue(struct tracker *tracker)
 	list_each_entry (struct op, op, &tracker->ops.running, link)
 		ask_if_stalled(op);
 	retry_filled(tracker);
-	if (!mending->is_searching && tracker->partials.history_is_due) {
-		mending->is_searching = true;
-		mending->list = KEEP_LIST_LAST_VERSIONS;
-		mending->retries = mending->retries_next;
-		mending->retries_next = tracker->partials.history_is_due = false;
+	if (!repair->is_searching && tracker->partials.history_is_due) {
+		repair->is_searching = true;
+		repair->list = KEEP_LIST_LAST_VERSIONS;
+		repair->retries = repair->retries_next;
+		repair->retries_next = tracker->partials.history_is_due = false;
 	}
-	if (!mending->is_searching || mending->recheck.is_running ||
+	if (!repair->is_searching || repair->recheck.is_running ||
 	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
 	    awaits_base(tracker) || store_read(tracker->opt.store, &txn) < 0)
 		return;
@@ -239,7 +241,7 @@ void mending_continue(struct tracker *tracker)
 	store_read_end(txn);
 }
 
-void mending_tick(struct tracker *tracker)
+void repair_tick(struct tracker *tracker)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	struct store_txn *txn;
@@ -249,7 +251,7 @@ void mending_tick(struct tracker *tracker)
 		return;
 	atomic_store(&tracker->partials.retries_are_due, false);
 	while (holes_next_copy(txn, &copy.cid, &copy) == 0) {
-		tracker->mending.retries_next = tracker->partials.history_is_due = true;
+		tracker->repair.retries_next = tracker->partials.history_is_due = true;
 		retry(tracker, txn, &copy.cid);
 	}
 	store_read_end(txn);

@@ -1,4 +1,4 @@
-#include "tracker/reconcile/rescue.h"
+#include "tracker/reconcile/restore_pins.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -13,7 +13,7 @@
 #include "util/log.h"
 
 #define ROWS_AT_ONCE 4000 /* The entries that one search passes, so that other work can run. */
-#define CASES_MAX 32      /* The CIDs at which a rescue works at the same time. */
+#define CASES_MAX 32      /* The CIDs at which a restoration works at the same time. */
 
 /* Whether Kubo has pinned a kept CID before, as far as the store knows. */
 enum former_pin {
@@ -23,41 +23,42 @@ enum former_pin {
 };
 
 /* The work on one kept CID that Kubo has not listed. */
-struct rescue_case {
+struct restoration_case {
 	struct list link;
-	struct rescue *rescue;
+	struct restoration *restoration;
 	struct cid cid;
 	struct cid pin; /* what Kubo should pin: @cid, or its frame */
 	unsigned reasons;
 	enum former_pin former;
 	bool is_direct, is_partial;
-	bool is_known; /* An earlier rescue has found the loss. */
+	bool is_known; /* An earlier restoration has found the loss. */
 	bool has_root;
 	struct kubo_call *call;
 	struct store_batch batch;
 	uint64_t changed; /* the serial of the pin whose status the batch has changed, or 0 */
 };
 
-static void advance(struct rescue *rescue);
+static void advance(struct restoration *restoration);
 
 /* Remembers the first error. @e may be NULL. */
-static void note_error(struct rescue *rescue, int status, const struct err *e)
+static void note_error(struct restoration *restoration, int status, const struct err *e)
 {
-	if (rescue->error.code == 0)
-		err_set(&rescue->error, status, "%s", e ? e->msg : strerror(-status));
+	if (restoration->error.code == 0)
+		err_set(&restoration->error, status, "%s", e ? e->msg : strerror(-status));
 }
 
-static void stop(struct rescue *rescue, int status, const struct err *e)
+static void stop(struct restoration *restoration, int status, const struct err *e)
 {
-	note_error(rescue, status, e);
-	rescue->is_stopped = true;
+	note_error(restoration, status, e);
+	restoration->is_stopped = true;
 }
 
 /* ---- one CID ---- */
 
 /* An upload may have failed to pin only because the disk is full. That must not prevent the
  * collection which makes room. */
-static bool prevents_collection(const struct rescue_case *lost, int status, const struct err *e)
+static bool prevents_collection(const struct restoration_case *lost, int status,
+				const struct err *e)
 {
 	if (status == 0 || status == -ENOENT)
 		return false;
@@ -65,30 +66,30 @@ static bool prevents_collection(const struct rescue_case *lost, int status, cons
 	       status_fault(e->msg, strlen(e->msg)) != FAULT_DISK_FULL;
 }
 
-static void end_case(struct rescue_case *lost, int status, const struct err *e)
+static void end_case(struct restoration_case *lost, int status, const struct err *e)
 {
-	struct rescue *rescue = lost->rescue;
+	struct restoration *restoration = lost->restoration;
 	struct err why = { 0 };
 
 	if (kubo_monitor_is_connection_error(status)) {
-		stop(rescue, status, e);
+		stop(restoration, status, e);
 	} else if (prevents_collection(lost, status, e)) {
 		err_set(&why, status,
 			"Kubo has lost its pin of %.200s, which could not be restored: %s",
 			cid_text(&lost->cid).s, e ? e->msg : strerror(-status));
-		note_error(rescue, status, &why);
+		note_error(restoration, status, &why);
 	}
 	list_del(&lost->link);
-	rescue->n_cases--;
+	restoration->n_cases--;
 	free(lost);
-	advance(rescue);
+	advance(restoration);
 }
 
-/* Ends the case and returns true if its last step has failed, or the rescue was stopped. */
-static bool end_if_failed(struct rescue_case *lost, int status, const struct err *e)
+/* Ends the case and returns true if its last step has failed, or the restoration was stopped. */
+static bool end_if_failed(struct restoration_case *lost, int status, const struct err *e)
 {
 	lost->call = NULL;
-	if (status == 0 && !lost->rescue->is_stopped)
+	if (status == 0 && !lost->restoration->is_stopped)
 		return false;
 	end_case(lost, status, e);
 	return true;
@@ -96,20 +97,20 @@ static bool end_if_failed(struct rescue_case *lost, int status, const struct err
 
 static void on_pinned(void *arg, int status, const struct err *e)
 {
-	struct rescue_case *lost = arg;
+	struct restoration_case *lost = arg;
 
-	lost->rescue->n_restored += status == 0;
+	lost->restoration->n_restored += status == 0;
 	if (lost->is_partial)
-		tracker_retry_holes(lost->rescue->tracker);
+		tracker_retry_holes(lost->restoration->tracker);
 	end_case(lost, status, e);
 }
 
-static void restore_pin(struct rescue_case *lost)
+static void restore_pin(struct restoration_case *lost)
 {
-	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
+	struct kubo *kubo = lost->restoration->tracker->opt.kubo;
 	int r;
 
-	subtrees_end_covers(&lost->rescue->tracker->subtrees, &lost->cid);
+	subtrees_end_covers(&lost->restoration->tracker->subtrees, &lost->cid);
 	if (lost->is_direct)
 		r = kubo_pin_add(kubo, &lost->cid, PIN_DEPTH_DIRECT, true, NULL, NULL, on_pinned,
 				 lost, &lost->call);
@@ -120,13 +121,13 @@ static void restore_pin(struct rescue_case *lost)
 }
 
 /* Finds out whether Kubo has all blocks of the CID, without fetching any. */
-static void find_tree(struct rescue_case *lost, kubo_walk_done done)
+static void find_tree(struct restoration_case *lost, kubo_walk_done done)
 {
 	const struct kubo_walk_options local_walk = { .purpose = KUBO_WALK_FIND,
 						      .tree.root = &lost->cid,
 						      .is_direct = lost->is_direct };
 	const int r =
-	    kubo_walk(lost->rescue->tracker->opt.kubo, &local_walk, done, lost, &lost->call);
+	    kubo_walk(lost->restoration->tracker->opt.kubo, &local_walk, done, lost, &lost->call);
 
 	if (r < 0)
 		end_case(lost, r, NULL);
@@ -135,7 +136,7 @@ static void find_tree(struct rescue_case *lost, kubo_walk_done done)
 /* Makes the copy stop counting, so that an attempt or a scrub checks it. Writer's thread. */
 static int write_loss(struct store_txn *txn, struct store_batch *batch)
 {
-	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
+	struct restoration_case *lost = container_of(batch, struct restoration_case, batch);
 	struct check_record record;
 	struct pin_row row;
 	int r;
@@ -167,35 +168,36 @@ static int write_loss(struct store_txn *txn, struct store_batch *batch)
 /* The blocks need their pin even if the store cannot write. The next scrub then checks them. */
 static void on_loss_written(struct store_batch *batch, int status)
 {
-	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
+	struct restoration_case *lost = container_of(batch, struct restoration_case, batch);
 
 	if (status == 0 && lost->changed != 0)
-		results_publish(lost->rescue->tracker, &lost->changed, 1);
-	if (!lost->has_root || lost->rescue->is_stopped)
+		results_publish(lost->restoration->tracker, &lost->changed, 1);
+	if (!lost->has_root || lost->restoration->is_stopped)
 		end_case(lost, 0, NULL);
 	else
 		restore_pin(lost);
 }
 
-static void record_loss(struct rescue_case *lost)
+static void record_loss(struct restoration_case *lost)
 {
 	lost->batch.fn = write_loss;
 	lost->batch.done = on_loss_written;
-	store_submit(lost->rescue->tracker->opt.store, &lost->batch);
+	store_submit(lost->restoration->tracker->opt.store, &lost->batch);
 }
 
 /* A pin that vanishes while Kubo runs was removed by a user. But a restart can go unnoticed for a
  * moment, and an automatic collection has to be careful. */
-static bool suspects_list(const struct rescue *rescue)
+static bool suspects_list(const struct restoration *restoration)
 {
-	return rescue->occasion == RESCUE_BEFORE_AUTOMATIC_GC ||
-	       rescue->tracker->rescues.kubo_changes != rescue->tracker->monitor.n_changes;
+	return restoration->occasion == RESTORATION_BEFORE_AUTOMATIC_GC ||
+	       restoration->tracker->restorations.kubo_changes !=
+		   restoration->tracker->monitor.n_changes;
 }
 
 static void on_root(void *arg, int status, const struct err *e)
 {
-	struct rescue_case *lost = arg;
-	struct rescue *rescue = lost->rescue;
+	struct restoration_case *lost = arg;
+	struct restoration *restoration = lost->restoration;
 	struct err damage = { 0 };
 
 	/* A root that was set aside to be healed does not mean that the other blocks are gone. */
@@ -206,17 +208,17 @@ static void on_root(void *arg, int status, const struct err *e)
 	if (end_if_failed(lost, status == -ENOENT ? 0 : status, e))
 		return;
 	lost->has_root = status == 0;
-	if (lost->has_root && !lost->is_known && !rescue->has_reported_loss &&
-	    suspects_list(rescue)) {
-		rescue->has_reported_loss = true;
-		lost_pins_note(rescue->tracker);
+	if (lost->has_root && !lost->is_known && !restoration->has_reported_loss &&
+	    suspects_list(restoration)) {
+		restoration->has_reported_loss = true;
+		lost_pins_note(restoration->tracker);
 	}
 	record_loss(lost);
 }
 
 static void on_tree(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
-	struct rescue_case *lost = arg;
+	struct restoration_case *lost = arg;
 
 	if (end_if_failed(lost, status == -EIO ? -ENOENT : status, e))
 		return;
@@ -229,8 +231,8 @@ static void on_tree(void *arg, int status, struct kubo_walk_result *result, cons
 
 static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
-	struct rescue_case *lost = arg;
-	struct kubo *kubo = lost->rescue->tracker->opt.kubo;
+	struct restoration_case *lost = arg;
+	struct kubo *kubo = lost->restoration->tracker->opt.kubo;
 	int r = 0;
 
 	if (end_if_failed(lost, status, e))
@@ -247,24 +249,24 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		end_case(lost, r, NULL);
 }
 
-static int begin_case(struct rescue *rescue, const struct rescue_case *facts)
+static int begin_case(struct restoration *restoration, const struct restoration_case *facts)
 {
-	struct rescue_case *lost = malloc(sizeof(*lost));
+	struct restoration_case *lost = malloc(sizeof(*lost));
 	int r;
 
 	if (!lost)
 		return -ENOMEM;
 	*lost = *facts;
-	lost->rescue = rescue;
-	r = kubo_pin_ls_one(rescue->tracker->opt.kubo, &lost->pin,
+	lost->restoration = restoration;
+	r = kubo_pin_ls_one(restoration->tracker->opt.kubo, &lost->pin,
 			    lost->is_direct ? KUBO_DIRECT : KUBO_RECURSIVE, on_kind, lost,
 			    &lost->call);
 	if (r < 0) {
 		free(lost);
 		return r;
 	}
-	list_add_tail(&rescue->cases, &lost->link);
-	rescue->n_cases++;
+	list_add_tail(&restoration->cases, &lost->link);
+	restoration->n_cases++;
 	return 0;
 }
 
@@ -288,7 +290,7 @@ static enum former_pin former_pin_of(const struct status_row *status,
 
 /* Fills in what the store says about facts->cid. */
 static void read_facts(struct tracker *tracker, const struct store_txn *txn,
-		       struct rescue_case *facts)
+		       struct restoration_case *facts)
 {
 	const struct cid *cid = &facts->cid;
 	struct check_record record;
@@ -328,9 +330,9 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 		    facts->reasons & KEEP_FOR_HISTORY ? FORMER_PIN_POSSIBLE : FORMER_PIN_NONE;
 }
 
-static bool has_case(const struct rescue *rescue, const struct cid *cid)
+static bool has_case(const struct restoration *restoration, const struct cid *cid)
 {
-	list_each_entry (const struct rescue_case, lost, &rescue->cases, link)
+	list_each_entry (const struct restoration_case, lost, &restoration->cases, link)
 		if (cid_equal(&lost->cid, cid))
 			return true;
 	return false;
@@ -338,77 +340,82 @@ static bool has_case(const struct rescue *rescue, const struct cid *cid)
 
 /* Most pins that Kubo lacks are those of other peers, or wait for their content, which is cheap to
  * tell. If such a CID is kept for another reason, it is in another list too. */
-static bool was_never_here(const struct rescue *rescue, const struct store_txn *txn,
+static bool was_never_here(const struct restoration *restoration, const struct store_txn *txn,
 			   const struct cid *cid)
 {
 	struct check_record record;
 	struct status_row status;
 
-	if (rescue->list != KEEP_LIST_PINS || status_get(txn, rescue->place.serial, &status) < 0 ||
-	    status_was_pinned(&status))
+	if (restoration->list != KEEP_LIST_PINS ||
+	    status_get(txn, restoration->place.serial, &status) < 0 || status_was_pinned(&status))
 		return false;
 	if (status.status != STATUS_PIN_QUEUED && status.status != STATUS_PIN_ERROR)
 		return status.status == STATUS_REMOTE;
-	return rescue->occasion == RESCUE_IN_ROUND &&
+	return restoration->occasion == RESTORATION_IN_ROUND &&
 	       (checks_get(txn, cid, &record) == -ENOENT ||
-		(!record.has_lost_pin && rescue->tracker->partials.n_copies == 0));
+		(!record.has_lost_pin && restoration->tracker->partials.n_copies == 0));
 }
 
 /* For the pinset, a pin of the other kind is no loss: the pin is changing its mode, or a round
  * corrects it. The history needs whole trees. */
-static bool is_listed(const struct rescue *rescue, const struct cid *cid)
+static bool is_listed(const struct restoration *restoration, const struct cid *cid)
 {
-	if (bloom_has(rescue->listed, WANT_RECURSIVE, cid->bytes, cid->len))
+	if (bloom_has(restoration->listed, WANT_RECURSIVE, cid->bytes, cid->len))
 		return true;
-	return rescue->list != KEEP_LIST_LAST_VERSIONS && rescue->list != KEEP_LIST_RECORDS &&
-	       bloom_has(rescue->listed, WANT_DIRECT, cid->bytes, cid->len);
+	return restoration->list != KEEP_LIST_LAST_VERSIONS &&
+	       restoration->list != KEEP_LIST_RECORDS &&
+	       bloom_has(restoration->listed, WANT_DIRECT, cid->bytes, cid->len);
 }
 
-static int consider(struct rescue *rescue, const struct store_txn *txn, const struct cid *cid)
+static int consider(struct restoration *restoration, const struct store_txn *txn,
+		    const struct cid *cid)
 {
-	const enum former_pin needed =
-	    rescue->occasion == RESCUE_IN_ROUND ? FORMER_PIN_CERTAIN : FORMER_PIN_POSSIBLE;
+	const enum former_pin needed = restoration->occasion == RESTORATION_IN_ROUND
+					   ? FORMER_PIN_CERTAIN
+					   : FORMER_PIN_POSSIBLE;
 	struct partial_copy copy;
-	struct rescue_case facts;
+	struct restoration_case facts;
 
-	if (!cid_defined(cid) || is_listed(rescue, cid) || was_never_here(rescue, txn, cid) ||
-	    has_case(rescue, cid))
+	if (!cid_defined(cid) || is_listed(restoration, cid) ||
+	    was_never_here(restoration, txn, cid) || has_case(restoration, cid))
 		return 0;
-	facts = (struct rescue_case){ .former = FORMER_PIN_NONE };
+	facts = (struct restoration_case){ .former = FORMER_PIN_NONE };
 	cid_copy(&facts.cid, cid);
-	read_facts(rescue->tracker, txn, &facts);
+	read_facts(restoration->tracker, txn, &facts);
 	facts.is_partial = !facts.is_direct && partial_read(txn, cid, &copy);
-	cid_copy(&facts.pin, facts.is_partial ? partial_pin(&copy) : cid);
+	cid_copy(&facts.pin, facts.is_partial ? partial_pinned_cid(&copy) : cid);
 	if (facts.is_partial && (copy.is_surveyed || copy.has_root_pin))
 		facts.former = facts.reasons & KEEP_AS_COPY ? FORMER_PIN_CERTAIN : FORMER_PIN_NONE;
 	else if (facts.is_partial && !copy.has_root)
 		facts.former = FORMER_PIN_POSSIBLE;
-	if (facts.former < needed || is_listed(rescue, &facts.pin) ||
-	    frames_has(&rescue->tracker->frames, cid) || tracker_unpinning(rescue->tracker, cid))
+	if (facts.former < needed || is_listed(restoration, &facts.pin) ||
+	    partial_pin_has(&restoration->tracker->partial_pins, cid) ||
+	    tracker_unpinning(restoration->tracker, cid))
 		return 0;
-	return begin_case(rescue, &facts);
+	return begin_case(restoration, &facts);
 }
 
-static bool can_search(const struct rescue *rescue)
+static bool can_search(const struct restoration *restoration)
 {
-	return !rescue->is_stopped && rescue->list < KEEP_LIST_NR && rescue->n_cases < CASES_MAX;
+	return !restoration->is_stopped && restoration->list < KEEP_LIST_NR &&
+	       restoration->n_cases < CASES_MAX;
 }
 
-static int search(struct rescue *rescue)
+static int search(struct restoration *restoration)
 {
 	struct store_txn *txn;
 	struct cid cid;
-	int r = store_read(rescue->tracker->opt.store, &txn);
+	int r = store_read(restoration->tracker->opt.store, &txn);
 
 	if (r < 0)
 		return r;
-	for (int i = 0; r == 0 && i < ROWS_AT_ONCE && can_search(rescue); i++) {
-		r = keep_next(txn, rescue->list, &rescue->place, &cid);
+	for (int i = 0; r == 0 && i < ROWS_AT_ONCE && can_search(restoration); i++) {
+		r = keep_next(txn, restoration->list, &restoration->place, &cid);
 		if (r == 0) {
-			r = consider(rescue, txn, &cid);
+			r = consider(restoration, txn, &cid);
 		} else if (r == -ENOENT) {
-			rescue->list++;
-			rescue->place = (struct keep_place){ .serial = 0 };
+			restoration->list++;
+			restoration->place = (struct keep_place){ .serial = 0 };
 			r = 0;
 		}
 	}
@@ -418,124 +425,126 @@ static int search(struct rescue *rescue)
 
 /* ---- listing Kubo's pins ---- */
 
-static void list_pins(struct rescue *rescue, enum want kind);
+static void list_pins(struct restoration *restoration, enum want kind);
 
 static void on_listed(void *arg, const struct cid *cid)
 {
-	struct rescue *rescue = arg;
+	struct restoration *restoration = arg;
 
-	bloom_add(rescue->own_filter, (uint8_t)rescue->listed_kind, cid->bytes, cid->len);
+	bloom_add(restoration->own_filter, (uint8_t)restoration->listed_kind, cid->bytes, cid->len);
 }
 
 static void on_listing_done(void *arg, int status, const struct err *e)
 {
-	struct rescue *rescue = arg;
+	struct restoration *restoration = arg;
 
-	rescue->listing = NULL;
+	restoration->listing = NULL;
 	if (status < 0)
-		stop(rescue, status, e);
-	if (!rescue->is_stopped && rescue->listed_kind == WANT_RECURSIVE)
-		list_pins(rescue, WANT_DIRECT);
-	advance(rescue);
+		stop(restoration, status, e);
+	if (!restoration->is_stopped && restoration->listed_kind == WANT_RECURSIVE)
+		list_pins(restoration, WANT_DIRECT);
+	advance(restoration);
 }
 
-static void list_pins(struct rescue *rescue, enum want kind)
+static void list_pins(struct restoration *restoration, enum want kind)
 {
 	int r = -ENOMEM;
 
-	rescue->listed_kind = kind;
-	if (rescue->own_filter)
-		r = kubo_pin_ls(rescue->tracker->opt.kubo,
+	restoration->listed_kind = kind;
+	if (restoration->own_filter)
+		r = kubo_pin_ls(restoration->tracker->opt.kubo,
 				kind == WANT_DIRECT ? KUBO_DIRECT : KUBO_RECURSIVE, on_listed,
-				on_listing_done, rescue, &rescue->listing);
+				on_listing_done, restoration, &restoration->listing);
 	if (r < 0)
-		stop(rescue, r, NULL);
+		stop(restoration, r, NULL);
 }
 
-/* ---- a whole rescue ---- */
+/* ---- a whole restoration ---- */
 
-static void finish(struct rescue *rescue)
+static void finish(struct restoration *restoration)
 {
-	struct tracker *tracker = rescue->tracker;
-	const struct err error = rescue->error;
+	struct tracker *tracker = restoration->tracker;
+	const struct err error = restoration->error;
 
-	if (rescue->n_restored > 0)
+	if (restoration->n_restored > 0)
 		log_warn("Kubo had lost %llu pins, which it now has again",
-			 (unsigned long long)rescue->n_restored);
+			 (unsigned long long)restoration->n_restored);
 	if (error.code == 0)
-		tracker->rescues.kubo_changes = rescue->kubo_changes;
-	bloom_free(rescue->own_filter);
-	list_del(&rescue->link);
-	rescue->is_running = false;
-	rescue->done(rescue, error.code, &error);
+		tracker->restorations.kubo_changes = restoration->kubo_changes;
+	bloom_free(restoration->own_filter);
+	list_del(&restoration->link);
+	restoration->is_running = false;
+	restoration->done(restoration, error.code, &error);
 	runtime_unref(tracker);
 }
 
-static void advance(struct rescue *rescue)
+static void advance(struct restoration *restoration)
 {
 	struct err e = { 0 };
 	int r;
 
-	if (rescue->listing)
+	if (restoration->listing)
 		return;
-	r = can_search(rescue) ? search(rescue) : 0;
+	r = can_search(restoration) ? search(restoration) : 0;
 	if (r < 0)
-		stop(rescue, err_sys(&e, r, "cannot read which content this peer keeps"), &e);
-	if (can_search(rescue))
-		runtime_schedule_in(rescue->tracker, 1);
-	else if (rescue->n_cases == 0)
-		finish(rescue);
+		stop(restoration, err_sys(&e, r, "cannot read which content this peer keeps"), &e);
+	if (can_search(restoration))
+		runtime_schedule_in(restoration->tracker, 1);
+	else if (restoration->n_cases == 0)
+		finish(restoration);
 }
 
-void rescue_init(struct tracker *tracker)
+void restore_pins_init(struct tracker *tracker)
 {
-	list_init(&tracker->rescues.running);
-	tracker->rescues.kubo_changes = UINT64_MAX;
+	list_init(&tracker->restorations.running);
+	tracker->restorations.kubo_changes = UINT64_MAX;
 }
 
-void rescue_start(struct tracker *tracker, struct rescue *rescue, enum rescue_occasion occasion,
-		  const struct bloom *listed, rescue_done_fn done)
+void restore_pins_start(struct tracker *tracker, struct restoration *restoration,
+			enum restoration_occasion occasion, const struct bloom *listed,
+			restore_pins_done_fn done)
 {
-	assert(!rescue->is_running && !tracker->closing);
-	*rescue = (struct rescue){ .is_running = true,
-				   .tracker = tracker,
-				   .occasion = occasion,
-				   .done = done,
-				   .listed = listed,
-				   .kubo_changes = tracker->monitor.n_changes };
-	list_init(&rescue->cases);
-	list_add_tail(&tracker->rescues.running, &rescue->link);
+	assert(!restoration->is_running && !tracker->closing);
+	*restoration = (struct restoration){ .is_running = true,
+					     .tracker = tracker,
+					     .occasion = occasion,
+					     .done = done,
+					     .listed = listed,
+					     .kubo_changes = tracker->monitor.n_changes };
+	list_init(&restoration->cases);
+	list_add_tail(&tracker->restorations.running, &restoration->link);
 	runtime_ref(tracker);
 	if (!listed) {
-		rescue->listed = rescue->own_filter = bloom_new();
-		list_pins(rescue, WANT_RECURSIVE);
+		restoration->listed = restoration->own_filter = bloom_new();
+		list_pins(restoration, WANT_RECURSIVE);
 	}
 	runtime_schedule(tracker);
 }
 
-void rescue_cancel(struct rescue *rescue)
+void restore_pins_cancel(struct restoration *restoration)
 {
-	if (!rescue->is_running)
+	if (!restoration->is_running)
 		return;
-	stop(rescue, -ECANCELED, NULL);
-	if (rescue->listing)
-		kubo_cancel(rescue->listing);
-	list_each_entry (struct rescue_case, lost, &rescue->cases, link)
+	stop(restoration, -ECANCELED, NULL);
+	if (restoration->listing)
+		kubo_cancel(restoration->listing);
+	list_each_entry (struct restoration_case, lost, &restoration->cases, link)
 		if (lost->call)
 			kubo_cancel(lost->call);
-	runtime_schedule(rescue->tracker);
+	runtime_schedule(restoration->tracker);
 }
 
-void rescue_continue(struct tracker *tracker)
+void restore_pins_continue(struct tracker *tracker)
 {
-	list_each_entry_safe (struct rescue, rescue, &tracker->rescues.running, link)
-		advance(rescue);
+	list_each_entry_safe (struct restoration, restoration, &tracker->restorations.running, link)
+		advance(restoration);
 }
 
-bool rescue_has(const struct tracker *tracker, const struct cid *cid)
+bool restore_pins_has(const struct tracker *tracker, const struct cid *cid)
 {
-	list_each_entry (const struct rescue, rescue, &tracker->rescues.running, link)
-		if (has_case(rescue, cid))
+	list_each_entry (const struct restoration, restoration, &tracker->restorations.running,
+			 link)
+		if (has_case(restoration, cid))
 			return true;
 	return false;
 }

@@ -13,7 +13,7 @@
 #include "tracker/core/keep.h"
 #include "tracker/scrub/recheck.h"
 
-struct tracker_mending {
+struct tracker_repair {
 	struct recheck recheck;
 	/* The search of the history. */
 	bool is_searching;
@@ -25,11 +25,12 @@ struct tracker_mending {
 };
 
 /* Starts the questions and the checks that are due. Call it after runtime_schedule. */
-void mending_continue(struct tracker *tracker);
+void repair_continue(struct tracker *tracker);
 
-/* Restarts each pin/add that waits for a pin of which the hearsay (store/hearsay.h) has a partial
- * copy, and retries such a pin if it has failed. Call it after the hearsay has changed. */
-void mending_note_hearsay(struct tracker *tracker);
+/* Restarts each pin/add that waits for a pin of which the remote damage (store/remote_damage.h) has
+ * a partial copy, and retries such a pin if it has failed. Call it after the remote damage has
+ * changed. */
+void repair_note_remote_damage(struct tracker *tracker);
 
 /* Starts the retries that were requested. Call it each second. */
-void mending_tick(struct tracker *tracker);
+void repair_tick(struct tracker *tracker);

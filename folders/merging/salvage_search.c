@@ -1,4 +1,4 @@
-#include "folders/merging/losses.h"
+#include "folders/merging/salvage_search.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -343,7 +343,8 @@ static void plan_deinit(struct salvage *plan)
 /* ---- when it is salvaged ---- */
 
 /* Returns the entry for @plan, or NULL without memory. A new one is due after @rank turns. */
-static struct loss *note_loss(struct losses *losses, const struct salvage *plan, unsigned rank)
+static struct loss *note_loss(struct salvage_search *search, const struct salvage *plan,
+			      unsigned rank)
 {
 	uint64_t key = 0;
 	size_t i = 0;
@@ -353,16 +354,16 @@ static struct loss *note_loss(struct losses *losses, const struct salvage *plan,
 		       (byte_map_get(&plan->moved, path, strlen(path)) != NULL);
 	for (size_t k = 0; k < plan->n_kept; k++)
 		key += hash_short(plan->kept[k].cid.bytes, plan->kept[k].cid.len);
-	while (i < losses->n && losses->v[i].key != key)
+	while (i < search->n && search->v[i].key != key)
 		i++;
-	if (i == losses->n) {
-		if (array_room(losses->v, losses->n) < 0)
+	if (i == search->n) {
+		if (array_room(search->v, search->n) < 0)
 			return NULL;
-		losses->v[losses->n++] =
+		search->v[search->n++] =
 		    (struct loss){ key, clock_mono_ms() + rank * TURN_MS, SEARCH_MS };
 	}
-	losses->v[i].is_found = true;
-	return &losses->v[i];
+	search->v[i].is_found = true;
+	return &search->v[i];
 }
 
 static void note_result(struct loss *loss, int result)
@@ -372,17 +373,17 @@ static void note_result(struct loss *loss, int result)
 		loss->pause_ms *= 2;
 }
 
-static void forget_ended(struct losses *losses)
+static void forget_ended(struct salvage_search *search)
 {
-	for (size_t i = losses->n; i-- > 0;) {
-		if (!losses->v[i].is_found)
-			losses->v[i] = losses->v[--losses->n];
-		losses->v[i].is_found = false;
+	for (size_t i = search->n; i-- > 0;) {
+		if (!search->v[i].is_found)
+			search->v[i] = search->v[--search->n];
+		search->v[i].is_found = false;
 	}
 }
 
-void losses_search(struct losses *losses, struct folders *folders,
-		   const struct candidates_view *members, losses_salvage_fn salvage)
+void salvage_search_run(struct salvage_search *search, struct folders *folders,
+			const struct candidates_view *members, losses_salvage_fn salvage)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	int64_t reading_ms = 0;
@@ -404,20 +405,20 @@ void losses_search(struct losses *losses, struct folders *folders,
 		reading_ms += clock_mono_ms() - began_ms;
 		if (r == 0 && plan.n_kept > 0)
 			loss = note_loss(
-			    losses, &plan,
+			    search, &plan,
 			    responsible_position(folders->cluster, members, true, &copy.cid));
 		if (loss && loss->due_ms <= clock_mono_ms())
 			note_result(loss, salvage(folders, &plan));
 		plan_deinit(&plan);
 		family_deinit(&family);
 	}
-	forget_ended(losses);
-	losses->search_ms = clock_mono_ms() + SEARCH_MS;
-	losses->search_ms +=
+	forget_ended(search);
+	search->search_ms = clock_mono_ms() + SEARCH_MS;
+	search->search_ms +=
 	    reading_ms < PAUSE_MAX_MS / REST_SHARE ? REST_SHARE * reading_ms : PAUSE_MAX_MS;
 }
 
-bool losses_may_exist(struct folders *folders)
+bool salvage_search_is_needed(struct folders *folders)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 	struct store_txn *txn;
@@ -431,7 +432,7 @@ bool losses_may_exist(struct folders *folders)
 	return r != -ENOENT;
 }
 
-void losses_deinit(struct losses *losses)
+void salvage_search_deinit(struct salvage_search *search)
 {
-	free(losses->v);
+	free(search->v);
 }

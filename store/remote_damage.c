@@ -1,5 +1,5 @@
-/* The table meta has one row with the bulletin, and an index of its holes and copies. */
-#include "store/hearsay.h"
+/* The table meta has one row with the damage report, and an index of its holes and copies. */
+#include "store/remote_damage.h"
 
 #include <errno.h>
 
@@ -48,13 +48,13 @@ static struct copy_key copy_key_of(const struct cid *cid)
 	return (struct copy_key){ key_of(cid), 'c' };
 }
 
-struct bulletin hearsay_get(const struct store_txn *txn)
+struct damage_report remote_damage_get(const struct store_txn *txn)
 {
 	MDB_val val;
 
 	if (meta_get(txn, KEY, &val) < 0)
-		return (struct bulletin){ .len = 0 };
-	return (struct bulletin){ val.mv_data, val.mv_size };
+		return (struct damage_report){ .len = 0 };
+	return (struct damage_report){ val.mv_data, val.mv_size };
 }
 
 static int delete_rows(struct store_txn *txn)
@@ -77,20 +77,20 @@ static int delete_rows(struct store_txn *txn)
 	return r == -ENOENT ? 0 : r;
 }
 
-int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
+int remote_damage_put(struct store_txn *txn, struct damage_report damage_report)
 {
-	struct bulletin_copy copy;
-	struct bulletin_hole hole;
+	struct damage_report_copy copy;
+	struct damage_report_hole hole;
 	int r = delete_rows(txn);
 
-	if (r == 0 && bulletin.len > 0)
-		r = meta_put(txn, KEY, bulletin.data, bulletin.len);
-	while (r == 0 && bulletin_next_copy(&bulletin, &copy)) {
+	if (r == 0 && damage_report.len > 0)
+		r = meta_put(txn, KEY, damage_report.data, damage_report.len);
+	while (r == 0 && damage_report_next_copy(&damage_report, &copy)) {
 		const struct copy_key copy_key = copy_key_of(&copy.cid);
 
 		if (copy.has_root)
 			r = meta_put_row(txn, val_of(&copy_key, sizeof(copy_key)), val_of("", 0));
-		while (r == 0 && bulletin_next_hole(&copy.holes, &hole)) {
+		while (r == 0 && damage_report_next_hole(&copy.holes, &hole)) {
 			const struct heard_row row = { hole.was_present, hole.is_accepted,
 						       hole.is_lost };
 			const struct block_key key = key_of(&hole.cid);
@@ -104,18 +104,19 @@ int hearsay_put(struct store_txn *txn, struct bulletin bulletin)
 	return r;
 }
 
-bool hearsay_has_copy(const struct store_txn *txn, const struct cid *cid)
+bool remote_damage_has_copy(const struct store_txn *txn, const struct cid *cid)
 {
 	struct copy_key key;
 	MDB_val val;
 
-	if (hearsay_get(txn).len == 0)
+	if (remote_damage_get(txn).len == 0)
 		return false;
 	key = copy_key_of(cid);
 	return meta_get_row(txn, val_of(&key, sizeof(key)), &val) == 0;
 }
 
-int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, struct hole_facts *ret)
+int remote_damage_find_hole(const struct store_txn *txn, const struct cid *block,
+			    struct hole_facts *ret)
 {
 	const struct block_key bytes = key_of(block);
 	MDB_val key = val_of(&bytes, sizeof(bytes)), val;
@@ -131,7 +132,7 @@ int hearsay_find_hole(const struct store_txn *txn, const struct cid *block, stru
 	return 1;
 }
 
-bool hearsay_has_entry(const struct store_txn *txn, uint64_t entry)
+bool remote_damage_has_entry(const struct store_txn *txn, uint64_t entry)
 {
 	const struct block_key bytes = key_of_entry(entry);
 	MDB_val key = val_of(&bytes, sizeof(bytes)), val;
