@@ -16,6 +16,8 @@
 #include "ipfs/kubo.h"
 #include "ipfs/kubo_damage.h"
 #include "store/checks.h"
+#include "tracker/kubo.h"
+#include "tracker/scrub.h"
 #include "tracker/tracker.h"
 #include "types/problem_kinds.h"
 #include "util/clock.h"

@@ -18,6 +18,7 @@
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dismissals.h"
 #include "cluster/safety/removal_limit.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 
 static void report_mode(struct cluster *cluster, struct problems *problems)

@@ -16,7 +16,7 @@
 #include "daemon/kubo_guard.h"
 #include "daemon/kubo_rules.h"
 #include "ipfs/kubo_disk.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "types/status_fault.h"
 #include "util/clock.h"
 #include "util/disk_space.h"

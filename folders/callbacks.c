@@ -24,6 +24,8 @@
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
 #include "store/versions/records.h"
+#include "tracker/scrub.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "util/container.h"
 #include "util/mbox.h"

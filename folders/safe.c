@@ -16,7 +16,7 @@
 #include "folders/internal.h"
 #include "folders/waits.h"
 #include "store/pinset.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 #include "util/list.h"
 

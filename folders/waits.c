@@ -6,7 +6,7 @@
 
 #include "cluster/pins/pin_status.h"
 #include "folders/internal.h"
-#include "tracker/tracker.h"
+#include "tracker/space.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 #include "util/duration.h"

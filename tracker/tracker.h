@@ -5,39 +5,17 @@
  * and memory does not grow with the pinset. Call the functions on the loop's thread, except where
  * noted. A tracker borrows all that its options point to until it is closed.
  *
- * The files, from the lowest to the highest. Each calls only files that are listed before it:
- *   runtime.c        reference count, scheduling, and the delivery of events
- *   pin_state.c      the stored states of a pin, and their transitions
- *   keep.c           why Kubo must still pin a CID
- *   ops.c            the operations in progress: their states, and how many may run
- *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
- *   partial.c        the copies that have holes
- *   verified.c       which copies count without a check, and which can be the base of a walk
- *   results.c        syncs Kubo's disk, and commits the results of operations to the store
- *   lost_pins.c      remembers that Kubo's list of pins was lost
- *   restore_pins.c         restores the pins of all that is kept
- *   reconcile.c          compares the whole pinset with Kubo
- *   partial_pin.c         protects the blocks around holes, so that collections work
- *   repo_space.c     measures Kubo's repository and its disk
- *   repo_gc.c        collects garbage
- *   admission.c      keeps pins from filling the disk
- *   room_requests.c  answers those who ask for space
- *   copy_check.c     hashes and heals one copy
- *   recheck.c        checks copies that count already
- *   scrub.c          checks all copies, again and again
- *   sources.c        helps Kubo to find content
- *   attempt.c        makes the calls to Kubo for one operation
- *   queue.c          chooses the next operations, and queues retries
- *   repair.c        asks the members for holes, and retries partial copies
- *   leftovers.c      checks the copies that a reset has left, if a collection fails
- *   gc_repeat.c      repeats a collection that a hole has stopped
- *   disk_check.c     heals single blocks, and finds out when a failed sync is over
- *   command_watch.c  notices pins that other programs remove from Kubo
- *   tracker.c        starts and closes these parts, and passes events to them
- * backlog.c, bloom.c, gc_record.c, room.c and kubo_self.c are independent of these files. To follow
- * a pin, read queue.c, attempt.c and results.c.
+ * This header, kubo.h, scrub.h and space.h are the interface. The code has five parts, from the
+ * lowest to the highest. Each file calls only files that tracker/meson.build lists before it.
+ *   core/        What is the state of a copy? All parts share it.
+ *   reconcile/   Does Kubo pin what it must?
+ *   space/       Is there room?
+ *   scrub/       Are the bytes right?
+ *   queue/       What is pinned or unpinned next?
+ * tracker.c starts and closes the parts, and passes events to them. To follow a pin, read
+ * queue/queue.c, queue/attempt.c and core/results.c.
  *
- * Terms, which the other folders of cluster/ use too:
+ * Terms, which cluster/ uses too:
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
@@ -101,10 +79,11 @@
  * take minutes. */
 #define TRACKER_CONNECTS_MAX 64
 
-struct block_marks;
-struct bloom;
+/* Queuing retries, or comparing the pinset with Kubo, can change the states of many pins. Such work
+ * is split into writes of at most this many pins. */
+#define TRACKER_PAGE 500
+
 struct pace;
-struct path;
 struct tracker;
 
 /* The most blocks in a struct block_question. */
@@ -267,6 +246,10 @@ void tracker_note_awaited(struct tracker *tracker, const struct cid *cids, size_
 size_t tracker_stalled_pins(struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
 			    size_t max);
 
+/* Returns whether the pin of @cid is queued and was never pinned, so that only the entry of an
+ * upload can say that Kubo has it. Any thread may call it. */
+bool tracker_pin_is_untried(const struct store_txn *txn, const struct cid *cid);
+
 /* Returns NULL if this peer may unpin in Kubo. With the setting unpin_disable, returns the error
  * text that each unpin shows with its status unpin_error. Any thread may call it. */
 const char *tracker_unpin_refusal(const struct tracker *tracker);
@@ -292,68 +275,6 @@ bool tracker_transfer(struct tracker *tracker, uint64_t serial, struct tracker_t
 /* Sets @ret to the sums over all running attempts that fetch content. Any thread may call it. */
 void tracker_transfer_total(struct tracker *tracker, struct tracker_transfer *ret);
 
-/* ---- checks of copies; store/checks.h has the time of each copy's last check ---- */
-
-/* A request for a check. The caller embeds it, and keeps it valid until @done is called, or until
- * it has called tracker_check_leave. */
-struct tracker_check {
-	/* Reports whether the copy is whole, apart from its known holes. It never runs inside
-	 * tracker_check_copy. */
-	void (*done)(struct tracker_check *check, bool is_whole);
-	struct list link; /* private */
-};
-
-/*
- * Makes sure that each block of the copy of @cid was hashed at the Unix time @since_ns or later.
- * With 0, any copy that counts suffices. Returns:
- *   - 1 if that is so already;
- *   - 0 if a check is running or queued, which calls check->done;
- *   - -ENOENT if the pin has neither the status `pinned` nor a usable copy (store/holes.h);
- *   - -EAGAIN if Kubo is unavailable, or too many checks wait; or an error of the store.
- */
-int tracker_check_copy(struct tracker *tracker, const struct cid *cid, int64_t since_ns,
-		       struct tracker_check *check);
-
-/* Stops waiting for a check, which continues. Does nothing if @check no longer waits. */
-void tracker_check_leave(struct tracker_check *check);
-
-/* Reports that a read of the pin @cid has failed, because @block is damaged, or no node has it. If
- * this peer has a copy of the pin, that copy stops counting until a check has found it whole. */
-void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const struct cid *block);
-
-/* Adds the @marks that a walk needs with the partial copy @cid as its base, and the @holes of that
- * copy. Either may be NULL. Returns 0, -ENOENT unless the copy is surveyed, or another -errno. Any
- * thread may call it. */
-int tracker_read_marks(const struct store_txn *txn, const struct cid *cid,
-		       struct block_marks *marks, struct block_marks *holes);
-
-/* The state of the scrub. Times are Unix times, and 0 means never. */
-struct tracker_scrub {
-	bool is_running, is_fast;
-	int64_t began_ns; /* the start of the running or the last scrub */
-	int64_t ended_ns; /* the end of the last complete scrub */
-	int64_t next_ns;  /* when the next one is due */
-	/* The start of the last complete scrub. Each copy that counts was hashed since then, except
-	 * for the ordinary pins that have arrived since. */
-	int64_t all_checked_ns;
-	/* What the running or the last scrub has done: the pins and bytes that it has checked, the
-	 * blocks that it has healed, the pins that it has left damaged, and the blocks that it
-	 * could only find, since their hash function is unknown. */
-	uint64_t n_pins, bytes, n_healed, n_damaged, n_unhashed;
-	/* The copies that it could not check, and the reason for the last of them. A scrub with
-	 * such copies is not complete. */
-	uint64_t n_unchecked;
-	struct err failure;
-	uint64_t total_bytes; /* what all checks of this process have hashed, also outside scrubs */
-};
-
-/* Copies the state of the scrub to @ret. Any thread may call it. */
-void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret);
-
-/* Starts a scrub, in place of a running one. With @is_fast, it does not rest. Returns 0, or
- * -ECANCELED if the tracker is closing. */
-int tracker_scrub(struct tracker *tracker, bool is_fast);
-
 /* ---- retries ---- */
 
 /* Requests a round that compares all pins with Kubo, and also retries failed pins and unpins. */
@@ -376,6 +297,11 @@ void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid);
 /* Retries all partial copies (store/holes.h) within a second, because Kubo or a member has one of
  * their holes now. Any thread may call it. */
 void tracker_retry_holes(struct tracker *tracker);
+
+/* Restarts each pin/add that waits for a pin of which the remote damage (store/remote_damage.h) has
+ * a partial copy, and retries such a pin if it has failed. Call it after the remote damage has
+ * changed. */
+void tracker_note_remote_damage(struct tracker *tracker);
 
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
  * first use, and keeps it valid until @done is called. */
@@ -449,160 +375,7 @@ int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *ci
  */
 int tracker_reclaim(struct store_txn *txn, uint64_t serial);
 
-/* ---- Kubo ---- */
-
-/* The tracker's cached information about Kubo. */
-struct tracker_kubo {
-	bool asked; /* The first check of Kubo's availability has ended. */
-	bool up;    /* Kubo is available. */
-	/* Since Kubo became available, a round has verified the pins with the status `pinned`. */
-	bool compared;
-	/* The monotonic time at which the running check of Kubo's availability began, or 0. */
-	int64_t checking_ms;
-	bool hangs;                   /* That check has had no answer for 10 seconds. */
-	bool is_unreadable;           /* Kubo answers, but cannot read its repository. */
-	int64_t since_ns;             /* The Unix time at which @up last changed. */
-	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
-	char id[PEERID_TEXT_MAX];     /* Kubo's peer ID; empty until Kubo has reported it. */
-	char agent[128];              /* Kubo's agent string: its name and version. */
-	/* Kubo's settings for splitting large folders into several blocks, as a text such as
-	 * "256KiB links" (see kubo_folders); empty if unknown. */
-	char folders[KUBO_FOLDERS_MAX];
-	/* True if @repo was read after Kubo last became available. If false, @repo still has the
-	 * values from before Kubo became unavailable, or is zero if it was never read. */
-	bool repo_known;
-	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
-	struct kubo_repo repo;
-	/* The part of repo.storage_max, in bytes, that pins cannot use because the disk fills up
-	 * first. It is 0 unless pinfs created the repository. */
-	uint64_t beyond_disk;
-	/* About this many bytes of the repository only pass through it (tracker_room_pass). */
-	uint64_t passing;
-	uint64_t restoring; /* see tracker_room_restore */
-	int64_t repo_ns;    /* The Unix time at which @repo was read. */
-	/* Why the last refresh of @repo failed; empty if it succeeded. */
-	char repo_error[STATUS_ERROR_MAX];
-	bool repo_error_lasts; /* All refreshes have failed for at least 10 seconds. */
-	/* Kubo's multiaddresses, one per line. This must be the last field, because the function
-	 * tracker_kubo() stops copying at the end of this string. */
-	char addresses[KUBO_ADDRESSES_MAX * 144];
-};
-
-/* Copies the cached information about Kubo to @ret. Any thread may call it. */
-void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret);
-
-/* Requests the size of Kubo's repository. The event `repo` follows when Kubo has answered. */
-void tracker_ask_repo(struct tracker *tracker);
-
-/* Appends a serialized Bloom filter of the CIDs that Kubo has pinned. Returns 0, an error of @out,
- * or -ENODATA if no round has listed Kubo's pins yet. */
-int tracker_pack_present(const struct tracker *tracker, struct buf *out);
-
-/* Returns whether @present, the filter from any peer's tracker_pack_present, contains @cid as a
- * recursive pin. False positives are possible. Any thread may call it. */
-bool tracker_is_present(const struct bloom *present, const struct cid *cid);
-
-/* ---- disk space (room.h has the rules); any thread may call these functions ---- */
-
-/* Checks whether a user of this peer may add @bytes to Kubo, by reading or writing content. Returns
- * 0 if so, -EAGAIN if the user should retry after the garbage collection that this call requests,
- * or -ENOSPC. Only a repository that pinfs created is limited. */
-int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
-
-/* Records that Kubo has @fetched further bytes that nothing will pin, as for a backup, and checks
- * whether it may continue. Such content never makes versions end, and leaves room for users, in any
- * repository whose disk pinfs can measure. Returns 0, -EAGAIN or -ENOSPC, as tracker_room_ask does.
- */
-int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e);
-
-/* Sets how many @bytes a restore has pinned in Kubo for now, for which no version ends. It also has
- * the size of the repository read again soon. */
-void tracker_room_restore(struct tracker *tracker, uint64_t bytes);
-
-/* Copies the path of the folder with Kubo's blocks to @ret. Returns false if that is unknown. */
-bool tracker_room_folder(struct tracker *tracker, struct path *ret);
-
-/* Returns how many bytes must remain free on the disk of pinfs's data folder, when pinfs saves
- * users' writes there. This is room_floor if that disk also has a Kubo repository that pinfs
- * created. Otherwise it is 0. */
-uint64_t tracker_room_floor(struct tracker *tracker);
-
-/* Returns how many bytes all pins together can have in Kubo's repository, or 0 if that is unknown.
- */
-uint64_t tracker_room_capacity(struct tracker *tracker);
-
-/* ---- for a layer that can make room by unpinning; loop's thread ---- */
-
-struct tracker_room {
-	bool is_guarded; /* pinfs has created the repository, and collects its garbage. */
-	bool user_waits; /* A read or a write is waiting for space. */
-	/* Kubo has unpinned something, and the space is not known to be free yet. */
-	bool has_garbage;
-	bool is_postponed;      /* Garbage stays only because its collection is not urgent yet. */
-	bool is_retrying;       /* Pins that have failed are about to be tried again. */
-	bool is_collecting;     /* see tracker_is_collecting */
-	uint64_t n_collections; /* how many collections of this tracker have ended */
-	uint64_t n_refusals;    /* how often pins have failed for lack of space */
-};
-
-/* Describes the state of Kubo's space. */
-void tracker_room_state(struct tracker *tracker, struct tracker_room *ret);
-
-/* While @expects_room is set, tracker_room_ask lets users wait in place of failing. With @hurries,
- * the garbage of the latest unpins is collected without the usual pause. */
-void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurries);
-
-/* ---- garbage collection ---- */
-
-/* An observer of one garbage collection. The caller embeds it, and keeps it valid until @done is
- * called. */
-struct tracker_gc_watch {
-	struct list item; /* private */
-	/* Receives the CID of each removed block in @key, and each error that Kubo reports in
-	 * @error. Either @key or @error may be NULL. This callback is required. */
-	void (*each)(struct tracker_gc_watch *watch, const char *key, const char *error);
-	/* Receives 0 or -errno when the collection has ended; never inside tracker_gc. */
-	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
-};
-
-/*
- * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. It interrupts the
- * running fetches, and first restores the pins that Kubo has lost. Returns 0, -EIO with the reason
- * in @e while Kubo has a damaged block that could make it delete intact ones, or another -errno. If
- * a collection is running, the effect depends on @watch:
- *   - Without @watch, the function returns -EBUSY. An early collection (room.h) then counts as
- *     requested, and so no longer gives way.
- *   - With @watch, it schedules a second collection, which removes what has become garbage
- *     meanwhile. @watch observes only that second collection. An early one gives way to it.
- */
-int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e);
-
-/* Works like tracker_gc without a watch, but returns 0 in place of starting a collection. */
-int tracker_admit_gc(struct tracker *tracker, struct err *e);
-
-/* Returns whether automatic collections wait, because Kubo has lost pins. Unpinning
- * then frees no space. Any thread may call it. */
-bool tracker_collections_wait(const struct tracker *tracker);
-
-/* Returns whether automatic collections wait until room runs out, because a hole hides blocks
- * (partial.h). Any thread may call it. */
-bool tracker_holes_delay_gc(const struct tracker *tracker);
-
-/* Cancels the running garbage collection, and the one that waits to follow it. */
-void tracker_gc_cancel(struct tracker *tracker);
-
-/* Appends the result of the last garbage collection as JSON, or the partial result of the running
- * one. Returns 0 or an error of @out. Any thread may call it. */
-int tracker_gc_result(struct tracker *tracker, struct buf *out);
-
-/* Postpones the automatic collections, because Kubo is getting blocks that are not pinned yet. Each
- * call with @delays needs one without. Any thread may call it. */
-void tracker_delay_gc(struct tracker *tracker, bool delays);
-
-/* Says that the caller needs Kubo to change a pin, so that a running early collection gives way, as
- * it does for a queued pin. Any thread may call it. */
-void tracker_note_gc_waiter(struct tracker *tracker);
-
-/* Returns whether Kubo is collecting garbage, whoever has asked for that. Any thread may call it.
- */
-bool tracker_is_collecting(struct tracker *tracker);
+/* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
+ * remote pin becomes an unchecked handover copy. Any other pin becomes one when it moves to other
+ * peers. Call it on the writer's thread. Returns 0 or an error of the store. */
+int tracker_assume_pinned(struct store_txn *txn, uint64_t serial);

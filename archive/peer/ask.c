@@ -14,7 +14,7 @@
 #include "content/sync.h"
 #include "store/pinset.h"
 #include "tracker/core/keep.h"
-#include "tracker/tracker.h"
+#include "tracker/space.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/timer.h"

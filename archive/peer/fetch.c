@@ -6,6 +6,8 @@
 #include "cluster/context/options.h"
 #include "ipfs/kubo_disk.h"
 #include "ipfs/walk/kubo_walk.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "types/cid_set.h"
 #include "util/clock.h"

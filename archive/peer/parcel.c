@@ -6,7 +6,8 @@
 #include "cluster/context/options.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/uploads.h"
-#include "tracker/space/repo_space.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "types/car.h"
 #include "types/cid_block.h"
@@ -195,7 +196,7 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 
 	if (parcel->actions.len == 0)
 		parcel->has_measured =
-		    repo_space_measure(cluster_tracker(parcel->peer->cluster), &parcel->room);
+		    tracker_room_measure(cluster_tracker(parcel->peer->cluster), &parcel->room);
 	if (bytes > 0 && !has_room(parcel, parcel->new_bytes + bytes)) {
 		parcel->has_lacked_inodes |= room_is_limited_by_inodes(&parcel->room);
 		return PARCEL_NO_ROOM;
@@ -305,7 +306,7 @@ int parcel_make_room(struct parcel *parcel, struct err *e)
 	struct cluster_request *rq;
 	struct room room;
 
-	if (parcel->has_collected || !repo_space_measure(cluster_tracker(peer->cluster), &room) ||
+	if (parcel->has_collected || !tracker_room_measure(cluster_tracker(peer->cluster), &room) ||
 	    !room.guarded)
 		return 0;
 	while (cid_defined(&parcel->last_released) &&

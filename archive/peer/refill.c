@@ -5,6 +5,8 @@
 #include "archive/peer/holders.h"
 #include "cluster/context/options.h"
 #include "tracker/core/keep.h"
+#include "tracker/scrub.h"
+#include "tracker/space.h"
 #include "types/cid_set.h"
 #include "types/rpc_holes.h"
 #include "util/clock.h"

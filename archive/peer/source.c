@@ -9,8 +9,9 @@
 #include "ipfs/kubo_disk.h"
 #include "store/export.h"
 #include "store/pinset.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/space/room.h"
-#include "tracker/tracker.h"
 #include "util/clock.h"
 
 #define DUMP_PART_BYTES ((size_t)64 << 10)

@@ -18,6 +18,7 @@
 #include "cluster/members/links.h"
 #include "cluster/members/seen.h"
 #include "store/holes.h"
+#include "tracker/kubo.h"
 #include "tracker/tracker.h"
 #include "types/hash.h"
 #include "util/clock.h"

@@ -13,7 +13,7 @@
 #include "ipfs/block_marks.h"
 #include "store/pinset.h"
 #include "store/remote_damage.h"
-#include "tracker/queue/repair.h"
+#include "tracker/tracker.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -251,7 +251,7 @@ static void on_stored(struct tracker_batch *batch, int status)
 	const struct cluster *cluster = damage_reports->cluster;
 
 	if (!cluster->closing)
-		repair_note_remote_damage(cluster->tracker);
+		tracker_note_remote_damage(cluster->tracker);
 	if (cluster->hooks.holes_changed && !cluster->closing)
 		cluster->hooks.holes_changed(cluster->hooks.arg);
 	end_fetch(damage_reports, status);

@@ -5,7 +5,7 @@
 
 #include "cluster/damage/damaged.h"
 #include "store/status.h"
-#include "tracker/space/repo_space.h"
+#include "tracker/space.h"
 
 #define ERRORS_SEARCHED 5000 /* the number of failed pins whose error is read */
 
@@ -39,7 +39,7 @@ static uint64_t report_causes(const struct store_txn *txn, struct tracker *track
 			     fact_text("reason", reason));
 	if (is_disk_full && !problems_find(problems, PROBLEM_KUBO_DISK_FULL))
 		problems_add(problems, PROBLEM_KUBO_DISK_FULL,
-			     fact_flag("lacks_inodes", repo_space_lacks_inodes(tracker)));
+			     fact_flag("lacks_inodes", tracker_lacks_inodes(tracker)));
 	if (is_damaged && !problems_find(problems, PROBLEM_BLOCKS_DAMAGED))
 		problems_add(problems, PROBLEM_COPIES_DAMAGED);
 	return n_losses;

@@ -12,7 +12,7 @@
 #include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
 #include "cluster/members/seen.h"
-#include "tracker/core/kubo_self.h"
+#include "tracker/kubo.h"
 #include "types/hash.h"
 #include "types/pin.h"
 #include "types/rpc_types.h"
@@ -331,7 +331,7 @@ bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(vo
 
 	if (cluster->tracker)
 		tracker_kubo(cluster->tracker, &kubo);
-	kubo_self_peer(&kubo, &all->kubo);
+	tracker_kubo_peer(&kubo, &all->kubo);
 	all->cluster = cluster;
 	all->done = done;
 	all->arg = arg;

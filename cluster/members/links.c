@@ -9,7 +9,7 @@
 #include "cluster/members/members.h"
 #include "cluster/members/privacy.h"
 #include "net/relay/relay.h"
-#include "tracker/core/kubo_self.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 #include "util/pace.h"
 #include "util/timer.h"
@@ -361,7 +361,7 @@ static void watch_own_kubo(struct cluster *cluster)
 	size_t len;
 
 	tracker_kubo(cluster->tracker, &kubo);
-	kubo_self_peer(&kubo, &links->node);
+	tracker_kubo_peer(&kubo, &links->node);
 	len = strlen(kubo.addresses);
 	if (kubo.up != links->published.is_kubo_up)
 		links->is_ping_due = true;

@@ -13,7 +13,7 @@
 #include "cluster/members/peer_names.h"
 #include "net/connection/traffic.h"
 #include "net/rpc/gorpc.h"
-#include "tracker/core/kubo_self.h"
+#include "tracker/kubo.h"
 #include "types/rpc_types.h"
 #include "types/status_fault.h"
 #include "util/rfc3339.h"
@@ -95,10 +95,10 @@ int cluster_self_id(const struct cluster *cluster, struct buf *out)
 		r = net_state_addresses(members_net(cluster->members), &own, &others);
 	if (cluster->tracker)
 		tracker_kubo(cluster->tracker, &kubo);
-	kubo_self_peer(&kubo, &id.ipfs.peer);
+	tracker_kubo_peer(&kubo, &id.ipfs.peer);
 	if (r == 0)
-		r = kubo_self_addresses(&kubo, false, KUBO_ADDRESSES_MAX, &ipfs,
-					&id.ipfs.n_addresses);
+		r = tracker_kubo_addresses(&kubo, false, KUBO_ADDRESSES_MAX, &ipfs,
+					   &id.ipfs.n_addresses);
 	id.ipfs.addresses = ipfs;
 	if (!kubo.asked)
 		id.ipfs.error = rpc_text(STATUS_KUBO_NOT_ASKED);

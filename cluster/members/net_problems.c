@@ -8,7 +8,7 @@
 #include "cluster/members/link_view.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 #define OTHER_SECRET_NS (10 * 60 * NS_PER_S) /* how long a wrong secret is reported */

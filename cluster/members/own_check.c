@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "cluster/context/context.h"
-#include "tracker/tracker.h"
+#include "tracker/scrub.h"
 #include "util/container.h"
 
 struct own_check {

@@ -7,7 +7,7 @@
 
 #include "cluster/context/context.h"
 #include "store/holes.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 #include "util/container.h"
 

@@ -15,6 +15,7 @@
 #include "cluster/members/seen.h"
 #include "ipfs/kubo_disk.h"
 #include "net/host/host.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 #include "util/program.h"
 #include "util/timer.h"

@@ -7,7 +7,7 @@
 #include "cluster/members/fanout.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/go_peers.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "types/bloom.h"
 #include "types/rpc_types.h"
 

@@ -7,6 +7,7 @@
 #include "cluster/context/log_events.h"
 #include "cluster/context/request.h"
 #include "store/versions/records.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -10,6 +10,8 @@
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "store/status.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"

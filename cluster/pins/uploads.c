@@ -24,7 +24,9 @@
 #include "store/pinset.h"
 #include "store/status.h"
 #include "tracker/core/keep.h"
-#include "tracker/space/repo_space.h"
+#include "tracker/space.h"
+#include "tracker/space/room.h"
+#include "tracker/tracker.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -81,7 +83,7 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	struct pin_row pin;
 	int r;
 
-	if ((reasons & KEEP_ALLOCATED) && pin_state_is_untried(txn, cid))
+	if ((reasons & KEEP_ALLOCATED) && tracker_pin_is_untried(txn, cid))
 		return unpin_was_pinned(txn, cid) ? 0 : unpin_add_temporary(txn, cid);
 	if (reasons & (KEEP_ALLOCATED | KEEP_HANDOVER | KEEP_PART))
 		return uploads_delete(txn, cid);
@@ -435,7 +437,7 @@ bool uploads_keeps_parts(struct cluster *cluster)
 	struct path repository;
 	struct room room;
 
-	if (repo_space_measure(cluster->tracker, &room))
+	if (tracker_room_measure(cluster->tracker, &room))
 		return room.guarded;
 	return kubo_disk_find(cluster->opt.kubo_config, &repository) == KUBO_DISK_RUNNING &&
 	       kubo_disk_is_own(&repository);

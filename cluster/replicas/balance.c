@@ -30,7 +30,7 @@
 #include "cluster/replicas/requests.h"
 #include "ipfs/kubo_add.h"
 #include "store/pinset.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 #define LOG_AREA "cluster"

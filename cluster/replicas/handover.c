@@ -47,7 +47,7 @@
 #include "store/pinset.h"
 #include "store/versions/notes.h"
 #include "store/versions/records.h"
-#include "tracker/core/pin_state.h"
+#include "tracker/kubo.h"
 #include "tracker/tracker.h"
 #include "types/cid_text.h"
 #include "types/versions/version_info.h"
@@ -162,7 +162,7 @@ static int write_lost(struct store_txn *txn, struct tracker_batch *batch)
 	lost->last = n > 0 ? serials[n - 1] : 0;
 	r = 0;
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = pin_state_assume_pinned(txn, serials[i]);
+		r = tracker_assume_pinned(txn, serials[i]);
 	return r;
 }
 

@@ -15,6 +15,8 @@
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "types/rpc_types.h"
 #include "types/versions/version_info.h"
 #include "util/json_write.h"

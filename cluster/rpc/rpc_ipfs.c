@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "cluster/rpc/rpc_internal.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 
 #define LOG_AREA "rpc"
 #include "util/log.h"

@@ -8,7 +8,7 @@
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "store/status.h"
-#include "tracker/core/kubo_self.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 int rpc_status_init(struct rpc_status *lookup, struct cluster *cluster)
@@ -19,9 +19,9 @@ int rpc_status_init(struct rpc_status *lookup, struct cluster *cluster)
 	pin_init(&lookup->pin);
 	if (cluster->tracker)
 		tracker_kubo(cluster->tracker, &kubo);
-	kubo_self_peer(&kubo, &lookup->ipfs);
-	return kubo_self_addresses(&kubo, true, RPC_IPFS_ADDRESSES_MAX, &lookup->ipfs_addresses,
-				   &lookup->n_ipfs_addresses);
+	tracker_kubo_peer(&kubo, &lookup->ipfs);
+	return tracker_kubo_addresses(&kubo, true, RPC_IPFS_ADDRESSES_MAX, &lookup->ipfs_addresses,
+				      &lookup->n_ipfs_addresses);
 }
 
 void rpc_status_deinit(struct rpc_status *lookup)

@@ -20,6 +20,7 @@
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/safety/complete.h"
 #include "store/status.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 #define UNCONFIRMED "the last known state: Kubo is unavailable, or was not compared with it yet"

@@ -16,7 +16,7 @@
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "store/versions/history.h"
-#include "tracker/tracker.h"
+#include "tracker/scrub.h"
 #include "types/name.h"
 #include "util/clock.h"
 

@@ -16,7 +16,7 @@
 #include "folders/merging/census_text.h"
 #include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -2,6 +2,8 @@
 
 #include "cluster/safety/complete.h"
 #include "folders/internal.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/space/room.h"
 #include "tracker/tracker.h"
 #include "util/clock.h"

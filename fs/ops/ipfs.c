@@ -6,6 +6,8 @@
 #include "cluster/members/members_json.h"
 #include "fs/ops/views.h"
 #include "store/versions/notes.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 
 static int render_ipfs_id(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)

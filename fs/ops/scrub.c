@@ -9,6 +9,8 @@
 #include "cluster/members/members_json.h"
 #include "fs/ops/views.h"
 #include "store/checks.h"
+#include "tracker/kubo.h"
+#include "tracker/scrub.h"
 
 #define FAST "fast"
 

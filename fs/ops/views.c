@@ -7,7 +7,7 @@
 #include "cluster/members/others.h"
 #include "cluster/pins/pin_status.h"
 #include "fs/ops/pins.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 

@@ -10,6 +10,7 @@
 
 #include "fs/text.h"
 #include "store/status.h"
+#include "tracker/kubo.h"
 #include "tracker/tracker.h"
 
 /* A pin, or a CID that is being unpinned, as status/ shows it. */

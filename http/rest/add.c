@@ -17,7 +17,6 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
 #include "http/rest/rest.h"
-#include "tracker/tracker.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -29,6 +28,8 @@
 #include "http/rest/add_form.h"
 #include "http/rest/add_lines.h"
 #include "http/rest/add_pins.h"
+#include "tracker/space.h"
+#include "tracker/tracker.h"
 #include "util/container.h"
 
 #define FORM "multipart/form-data"

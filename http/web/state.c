@@ -15,7 +15,7 @@
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "types/problem_text.h"
 
 #define EVENTS_BYTES (16u << 10) /* bytes per reply; the first reply has the latest events */

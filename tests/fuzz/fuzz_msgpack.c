@@ -9,7 +9,7 @@
 
 #include "tests/lib/pieces.h"
 #include "tests/lib/rpc_caller.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "types/bloom.h"
 #include "types/rpc_holes.h"
 #include "types/rpc_types.h"

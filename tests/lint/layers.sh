@@ -69,8 +69,8 @@ http/rest: http/web
 consensus/raft: consensus consensus/raft/entries consensus/raft/libraft consensus/raft/messages consensus/raft/storage
 '
 
-# The public headers of archive/, cluster/ and folders/. fs/ and http/ may include no other header of these layers, and
-# daemon/ no other header of archive/ and folders/.
+# The public headers. No other layer may include a further header of archive/, folders/ or tracker/. For cluster/, that
+# applies only to fs/ and http/.
 public_headers='
 archive/archive.h
 archive/job.h
@@ -109,13 +109,19 @@ cluster/safety/dismissals.h
 cluster/safety/dumps.h
 cluster/safety/rights.h
 cluster/shown.h
-tracker/tracker.h
 folders/copies/copies_line.h
 folders/copies/folder_choices.h
 folders/copies/folder_copies.h
 folders/folders.h
 folders/joining/newcomer_steps.h
 folders/listed.h
+tracker/config.h
+tracker/core/keep.h
+tracker/kubo.h
+tracker/scrub.h
+tracker/space.h
+tracker/space/room.h
+tracker/tracker.h
 '
 
 # HEADER (a regular expression): the folders that may include it.
@@ -184,9 +190,9 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 			refuse(from_inside " may not include " to_inside)
 		if ((from == "fs" || from == "http") && to == "cluster" && !is_public(path))
 			refuse(from " may include only the public headers of cluster/")
-		if (from != to && (to == "archive" || to == "folders") && !is_public(path))
+		if (from != to && (to == "archive" || to == "folders" || to == "tracker") && !is_public(path))
 			refuse(from " may include only the public headers of " to "/")
-		if (is_public(FILENAME) && path ~ /^(cluster\/(context\/context|.*_internal)|folders\/internal)\.h$/)
+		if (is_public(FILENAME) && path ~ /^(cluster\/(context\/context|.*_internal)|folders\/internal|tracker\/tracker_internal)\.h$/)
 			refuse("a public header must not show the private state of the peer")
 		if (from != "consensus" && from != "daemon" && path ~ /^consensus\/(crdt|raft)\//)
 			refuse("only daemon/ may include headers of the engines; use consensus/consensus.h")

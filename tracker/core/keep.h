@@ -16,7 +16,7 @@
 #include "store/parts.h"
 #include "store/versions/notes.h"
 #include "store/versions/records.h"
-#include "tracker/core/pin_state.h"
+#include "tracker/tracker.h"
 
 enum keep_reason {
 	KEEP_ALLOCATED = 1 << 0,      /* This peer is a holder of a recursive pin. */

@@ -27,7 +27,7 @@
  */
 #pragma once
 
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/path.h"
 
 /* The callbacks through which the monitor reports Kubo's answers. None may be NULL. */

@@ -1,4 +1,8 @@
-#include "tracker/core/kubo_self.h"
+/*
+ * Extracts the ID and the addresses of this peer's Kubo from a struct tracker_kubo, so that this
+ * peer can announce them. Source: ipfs-cluster 1.1.6 cluster.go (sendPingMetric), ipfsconn.
+ */
+#include "tracker/kubo.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -53,14 +57,14 @@ static int keep_best(struct multiaddr **addresses, size_t n, size_t max)
 	return 0;
 }
 
-void kubo_self_peer(const struct tracker_kubo *kubo, struct peerid *ret)
+void tracker_kubo_peer(const struct tracker_kubo *kubo, struct peerid *ret)
 {
 	if (peerid_parse(kubo->id, strlen(kubo->id), ret, NULL) < 0)
 		ret->len = 0;
 }
 
-int kubo_self_addresses(const struct tracker_kubo *kubo, bool reachable_only, size_t max,
-			struct multiaddr **ret, size_t *ret_n)
+int tracker_kubo_addresses(const struct tracker_kubo *kubo, bool reachable_only, size_t max,
+			   struct multiaddr **ret, size_t *ret_n)
 {
 	struct multiaddr *addresses;
 	size_t lines = 0, n = 0;

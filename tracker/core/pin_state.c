@@ -96,7 +96,7 @@ int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum wa
 	return unpin_del(txn, row.sequence);
 }
 
-bool pin_state_is_untried(const struct store_txn *txn, const struct cid *cid)
+bool tracker_pin_is_untried(const struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
 
@@ -352,7 +352,7 @@ int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker
 	return pin_state_move(txn, serial, pin_state_of(old), &row);
 }
 
-int pin_state_assume_pinned(struct store_txn *txn, uint64_t serial)
+int tracker_assume_pinned(struct store_txn *txn, uint64_t serial)
 {
 	struct status_row row;
 	enum pin_state from;

@@ -22,9 +22,6 @@
 #include "tracker/tracker.h"
 #include "util/timer.h"
 
-/* Queuing retries, or comparing the pinset with Kubo, can change the states of many pins. Such work
- * is split into writes of at most this many pins. */
-#define TRACKER_PAGE 500
 /* The delay in seconds between the first failure of a pin and its retry. */
 #define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
 /* The error text of a pin with the status unexpectedly_unpinned. */
@@ -90,10 +87,6 @@ int pin_state_forget_copy(struct store_txn *txn, const struct cid *cid);
  * is one. Call it when a pin that requires @want gets the status pinned, or a partial copy. */
 int pin_state_adopt_upload(struct store_txn *txn, const struct cid *cid, enum want want);
 
-/* Returns whether the pin of @cid is queued and was never pinned, so that only the entry of an
- * upload can say that Kubo has it. */
-bool pin_state_is_untried(const struct store_txn *txn, const struct cid *cid);
-
 /* Returns what the pin in @row requires of this peer's Kubo. Decodes the pin into @pin, which the
  * caller has initialized. */
 enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin);
@@ -145,11 +138,6 @@ int pin_state_set_elsewhere(struct store_txn *txn, const struct tracker *tracker
  * concerns copies which have lost their status before the first choice of this peer. */
 bool pin_state_hides_copy(const struct tracker *tracker, const struct store_txn *txn,
 			  const struct pin_row *row);
-
-/* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
- * remote pin becomes an unchecked handover copy. Any other pin becomes one when it moves to other
- * peers. */
-int pin_state_assume_pinned(struct store_txn *txn, uint64_t serial);
 
 /* Moves a handover copy that Kubo may have lost to PIN_STATE_UNCHECKED, so that it is checked
  * again. Older releases of pinfs stored some handover copies as PIN_STATE_REMOTE with the flag

@@ -410,7 +410,7 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 	if (reasons & ~ENDS_ENTRY)
 		return;
 	if ((reasons & KEEP_ALLOCATED) && unpin_is_temporary(row) &&
-	    pin_state_is_untried(txn, &row->cid))
+	    tracker_pin_is_untried(txn, &row->cid))
 		return; /* An earlier process has left this upload to the pin's attempt. */
 	op = op_new(tracker, OP_UNPIN, row->sequence, row->cid.bytes, row->cid.len);
 	if (!op)

@@ -200,7 +200,7 @@ static void retry_remote_damage(struct tracker *tracker, const struct store_txn 
 		tracker_recover(tracker, cid);
 }
 
-void repair_note_remote_damage(struct tracker *tracker)
+void tracker_note_remote_damage(struct tracker *tracker)
 {
 	struct damage_report_copy copy;
 	struct store_txn *txn;

@@ -27,10 +27,5 @@ struct tracker_repair {
 /* Starts the questions and the checks that are due. Call it after runtime_schedule. */
 void repair_continue(struct tracker *tracker);
 
-/* Restarts each pin/add that waits for a pin of which the remote damage (store/remote_damage.h) has
- * a partial copy, and retries such a pin if it has failed. Call it after the remote damage has
- * changed. */
-void repair_note_remote_damage(struct tracker *tracker);
-
 /* Starts the retries that were requested. Call it each second. */
 void repair_tick(struct tracker *tracker);

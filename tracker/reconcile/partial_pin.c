@@ -362,7 +362,7 @@ static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 	r = verified_doubt(txn, cid);
 	if (r == 0)
 		r = tracker_reclaim(txn, row.serial);
-	return r < 0 ? r : pin_state_assume_pinned(txn, row.serial);
+	return r < 0 ? r : tracker_assume_pinned(txn, row.serial);
 }
 
 /* A reset leaves Kubo's pins, so the row of a copy that nothing keeps lasts as long as its pin. */

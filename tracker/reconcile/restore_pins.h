@@ -24,6 +24,7 @@
 #pragma once
 
 #include "tracker/core/keep.h"
+#include "tracker/core/pin_state.h"
 #include "util/list.h"
 
 enum restoration_occasion {

@@ -25,6 +25,7 @@
 #pragma once
 
 #include "tracker/core/keep.h"
+#include "tracker/scrub.h"
 #include "tracker/scrub/recheck.h"
 #include "types/problem.h"
 

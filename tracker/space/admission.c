@@ -150,7 +150,7 @@ enum admission admission_decide(struct op *op)
 
 	if (miss)
 		miss->serial = op->serial;
-	if (!(space->state.guarded || op->room.size > 0) || !repo_space_measure(tracker, &room))
+	if (!(space->state.guarded || op->room.size > 0) || !tracker_room_measure(tracker, &room))
 		return ADMIT_FETCH;
 	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
 	if (verdict == ROOM_FREE)
@@ -268,7 +268,7 @@ void admission_enforce(struct tracker *tracker)
 		has_fetching |= repo_space_has_fetched(op);
 	}
 	if (tracker->closing || !(space->state.guarded || has_watched || space->has_refused) ||
-	    !repo_space_measure(tracker, &room))
+	    !tracker_room_measure(tracker, &room))
 		return;
 	if (has_watched && room_for_pins(&room) <= 0)
 		stop_pins(tracker, &room);

@@ -377,7 +377,7 @@ static bool has_run_out(struct tracker *tracker)
 	struct room room;
 
 	return tracker->space.was_wanted ||
-	       (repo_space_measure(tracker, &room) && room.guarded && room_for_pins(&room) <= 0);
+	       (tracker_room_measure(tracker, &room) && room.guarded && room_for_pins(&room) <= 0);
 }
 
 static enum partial_pin_urgency urgency_of(struct tracker *tracker,

@@ -9,7 +9,7 @@
 
 /* ---- measuring: any thread ---- */
 
-bool repo_space_measure(struct tracker *tracker, struct room *ret)
+bool tracker_room_measure(struct tracker *tracker, struct room *ret)
 {
 	struct disk_space disk;
 	struct path blocks;
@@ -28,7 +28,7 @@ bool repo_space_measure(struct tracker *tracker, struct room *ret)
 	return true;
 }
 
-bool repo_space_lacks_inodes(struct tracker *tracker)
+bool tracker_lacks_inodes(struct tracker *tracker)
 {
 	struct path blocks;
 
@@ -107,7 +107,7 @@ static void note_usable(struct tracker *tracker)
 	struct room room;
 	int64_t beyond = 0;
 
-	if (tracker->space.state.guarded && repo_space_measure(tracker, &room))
+	if (tracker->space.state.guarded && tracker_room_measure(tracker, &room))
 		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
 			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
 	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
@@ -132,7 +132,7 @@ bool repo_space_note_size(struct tracker *tracker)
 {
 	struct repo_space *space = &tracker->space;
 	struct room room;
-	const bool is_measured = repo_space_measure(tracker, &room);
+	const bool is_measured = tracker_room_measure(tracker, &room);
 
 	if (space->awaits_size && space->size_is_old) {
 		repo_space_await_size(tracker);

@@ -80,14 +80,6 @@ struct repo_space {
 
 #define ROOM_ASKED_MS 2000 /* The timer runs for this time after a user has asked for space. */
 
-/* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. Any
- * thread may call it. */
-bool repo_space_measure(struct tracker *tracker, struct room *ret);
-
-/* Returns whether Kubo's disk is known to be nearly out of inodes. @tracker may be NULL. Any thread
- * may call it. */
-bool repo_space_lacks_inodes(struct tracker *tracker);
-
 /* Looks for Kubo's repository on this machine. Call it when Kubo has become available, and when it
  * has reported its path. */
 void repo_space_locate(struct tracker *tracker);

@@ -1,5 +1,5 @@
-/* Implements the functions of tracker.h through which other layers ask for space in Kubo, and about
- * its collections. admission.c and repo_gc.c do the work. */
+/* Implements the functions of tracker/space.h through which other layers ask for space in Kubo, and
+ * about its collections. admission.c and repo_gc.c do the work. */
 #include <errno.h>
 
 #include "ipfs/kubo_damage.h"
@@ -36,8 +36,9 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 uint64_t tracker_room_capacity(struct tracker *tracker)
 {
 	struct room room;
-	const int64_t capacity =
-	    repo_space_measure(tracker, &room) ? (int64_t)room.repo_size + room_for_pins(&room) : 0;
+	const int64_t capacity = tracker_room_measure(tracker, &room)
+				     ? (int64_t)room.repo_size + room_for_pins(&room)
+				     : 0;
 
 	return capacity > 0 ? (uint64_t)capacity : 0;
 }
@@ -97,7 +98,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	/* Kubo's size may not show the new garbage yet. */
 	tracker->space.state.has_unpinned |= fetched > 0 && tracker->space.state.guarded;
 	pthread_mutex_unlock(&tracker->lock);
-	if (!repo_space_measure(tracker, &room))
+	if (!tracker_room_measure(tracker, &room))
 		return 0;
 	note_request(&tracker->space);
 	/* Pins that lack room get it from a collection, which new garbage must not outrun. */
@@ -144,7 +145,7 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 	struct repo_space *space = &tracker->space;
 	struct room room;
 
-	if (!repo_space_measure(tracker, &room) || !room.guarded)
+	if (!tracker_room_measure(tracker, &room) || !room.guarded)
 		return 0;
 	note_request(space);
 	if (room_for_users(&room) >= (int64_t)bytes)
@@ -175,8 +176,9 @@ uint64_t tracker_room_floor(struct tracker *tracker)
 	pthread_mutex_lock(&tracker->lock);
 	shares_disk = tracker->space.shares_disk;
 	pthread_mutex_unlock(&tracker->lock);
-	return shares_disk && repo_space_measure(tracker, &room) && room.guarded ? room_floor(&room)
-										 : 0;
+	return shares_disk && tracker_room_measure(tracker, &room) && room.guarded
+		   ? room_floor(&room)
+		   : 0;
 }
 
 /* ---- garbage collections: any thread ---- */

@@ -23,6 +23,7 @@
 #include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/tally.h"
 #include "tracker/core/pin_state.h"
+#include "tracker/scrub.h"
 
 #define CID_END_LENGTH 8 /* as in the suffix of a name */
 

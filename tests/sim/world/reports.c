@@ -17,7 +17,7 @@
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/tally.h"
-#include "tracker/tracker.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 /* A pin of the reader. The masks have a bit for each machine. */

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "tests/unit/cluster/members_fixture.h"
+#include "tracker/kubo.h"
+#include "tracker/scrub.h"
 
 /* ---- the simulated network and Kubo ---- */
 

@@ -6,6 +6,7 @@
 
 #include "cluster/members/members.h"
 #include "tests/lib/store_fixture.h"
+#include "tracker/kubo.h"
 #include "util/clock.h"
 
 #define FIX_SELF 5

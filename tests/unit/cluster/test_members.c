@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "tests/unit/cluster/members_fixture.h"
+#include "tracker/kubo.h"
 
 /* Describes a peer: "1ac" is alive and connected, "1t" is trusted. */
 static bool list_one(void *arg, const struct member *m)

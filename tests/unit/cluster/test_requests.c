@@ -23,6 +23,8 @@
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/rpc/spot_check.h"
 #include "tests/lib/store_fixture.h"
+#include "tracker/kubo.h"
+#include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tracker/core/kubo_self.h"
+#include "tracker/kubo.h"
 
 static const char *const lines[] = {
 	"/ip4/127.0.0.1/tcp/4001",  "/ip4/169.254.1.1/tcp/4001",
@@ -43,7 +43,7 @@ TEST(all_addresses_are_told_in_their_order)
 	size_t n;
 
 	fill(&k);
-	assert_int_equal(0, kubo_self_addresses(&k, false, 100, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, false, 100, &v, &n));
 	assert_int_equal(N_LINES, n);
 	for (size_t i = 0; i < n; i++)
 		is_line(&v[i], lines[i]);
@@ -57,7 +57,7 @@ TEST(addresses_of_this_host_alone_are_left_out)
 	size_t n;
 
 	fill(&k);
-	assert_int_equal(0, kubo_self_addresses(&k, true, 100, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, true, 100, &v, &n));
 	assert_int_equal(N_REACHABLE, n);
 	for (size_t i = 0; i < n; i++)
 		is_line(&v[i], lines[N_LINES - N_REACHABLE + i]);
@@ -71,10 +71,10 @@ TEST(there_are_no_more_than_asked_for)
 	size_t n;
 
 	fill(&k);
-	assert_int_equal(0, kubo_self_addresses(&k, true, 2, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, true, 2, &v, &n));
 	assert_int_equal(2, n);
 	free(v);
-	assert_int_equal(0, kubo_self_addresses(&k, false, 0, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, false, 0, &v, &n));
 	assert_int_equal(0, n);
 	free(v);
 }
@@ -89,7 +89,7 @@ TEST(the_most_useful_addresses_are_told)
 	struct multiaddr *v;
 	size_t n;
 
-	assert_int_equal(0, kubo_self_addresses(&k, true, 4, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, true, 4, &v, &n));
 	assert_int_equal(4, n);
 	for (size_t i = 0; i < n; i++)
 		is_line(&v[i], best[i]);
@@ -102,7 +102,7 @@ TEST(what_is_no_address_is_left_out)
 	struct multiaddr *v;
 	size_t n;
 
-	assert_int_equal(0, kubo_self_addresses(&k, false, 100, &v, &n));
+	assert_int_equal(0, tracker_kubo_addresses(&k, false, 100, &v, &n));
 	assert_int_equal(1, n);
 	is_line(&v[0], "/ip4/8.8.8.8/tcp/1");
 	free(v);
@@ -114,13 +114,13 @@ TEST(a_peer_id_is_told_where_it_is_one)
 	struct peerid id;
 	char text[PEERID_TEXT_MAX];
 
-	kubo_self_peer(&k, &id);
+	tracker_kubo_peer(&k, &id);
 	peerid_format(&id, text);
 	assert_string_equal(k.id, text);
 	snprintf(k.id, sizeof(k.id), "0OIl");
-	kubo_self_peer(&k, &id);
+	tracker_kubo_peer(&k, &id);
 	assert_int_equal(0, id.len);
 	k.id[0] = '\0';
-	kubo_self_peer(&k, &id);
+	tracker_kubo_peer(&k, &id);
 	assert_int_equal(0, id.len);
 }

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "tests/unit/cluster/versions_fixture.h"
+#include "tracker/scrub.h"
 
 #define DAY_S ((int64_t)24 * 60 * 60)
 

@@ -8,6 +8,8 @@
 #include "store/holes.h"
 #include "store/versions/history.h"
 #include "tests/unit/cluster/versions_fixture.h"
+#include "tracker/scrub.h"
+#include "tracker/space.h"
 
 static void restart(struct fix *f)
 {
