@@ -1,6 +1,7 @@
 /*
  * A streaming parser for files of pins that users supply. All features that accept such files use
- * this parser. A file can be in UTF-8 or UTF-16, and has one of these formats (docs/input.md):
+ * this parser. A file can be in UTF-8 or UTF-16, and has one of these formats, which
+ * "Input formats" in pinfs-tree(7) describes:
  * - a dump, which contains complete pins as JSON
  * - a *listing*: output such as that of `ipfs pin ls`, with only some options of each pin
  * - a table, such as CSV

@@ -136,7 +136,7 @@ knows_groups() {
 	wait_for 20 see_each_other 4 5
 	wait_for 20 knows_groups 4 2
 	host_of[alice]=4
-	page=$project/docs/restore.md commands "From the repository of an old Kubo" | type_as alice
+	page=$project/docs/pins.md commands "Restore to a new cluster" | type_as alice
 	[ "$(jq .pins "$(mnt 4)/state/info.json")" = "$(wc -l <"$(home_of 4)/pins.json")" ]
 	[ "$(jq -r '.allocations[]' "$(mnt 4)/pins/$(cid_of "two 1").json" | sort)" = "$({
 		peer_id 4

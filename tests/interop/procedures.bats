@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# The procedures of docs/machines.md, backup.md, restore.md, repair.md and raft.md work as they are printed, on machines
-# with the default configuration and with folders in files/. lib/examples.bash reads them from the pages, and compares
-# their output.
+# The procedures of docs/machines.md, backup.md, restore.md, pins.md, repair.md and raft.md work as they are printed, on
+# machines with the default configuration and with folders in files/. lib/examples.bash reads them from the pages, and
+# compares their output.
 # shellcheck disable=SC2154,SC2016,SC2034 # The libraries set and read these variables, and the shells of the users expand the commands.
 # bats file_tags=root,long
 load ../bats/lib/common
@@ -188,7 +188,7 @@ save_on() {
 	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
 
 	at alice 'rm ~/pinfs/pins/bafkqablimvwgy3y.json; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
-	follow restore.md "Restore the pinset"
+	follow pins.md "Restore the pin list"
 	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 
@@ -198,6 +198,7 @@ save_on() {
 	page_open docs/machines.md "A second machine"
 	type_until mkdir
 	follow restore.md "From the backup of the files"
+	follow pins.md "Restore without the folders"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 }
@@ -278,9 +279,9 @@ save_on() {
 	wait_for 30 prints bob 'cat ~/pinfs/files/letters/2026/first.txt' dear
 }
 
-# commands_in_item TEXT: prints, in one line, the commands in the item of restore.md that begins with the text.
+# commands_in_item TEXT: prints, in one line, the commands in the item of pins.md that begins with the text.
 commands_in_item() {
-	sed -n "/^- $1/,/\`\.\$/ { p; /\`\.\$/q }" "$project/docs/restore.md" | grep -oE '`(rm|sync|mv) [^`]*' | tr -d '`' |
+	sed -n "/^- $1/,/\`\.\$/ { p; /\`\.\$/q }" "$project/docs/pins.md" | grep -oE '`(rm|sync|mv) [^`]*' | tr -d '`' |
 		paste -sd ';'
 }
 
@@ -293,6 +294,7 @@ commands_in_item() {
 		forget alice
 		start alice ./run ''
 		follow restore.md "From the backup of the files"
+		follow pins.md "Restore without the folders"
 		wait_for 60 at alice 'grep "2 versions that cannot be merged" ~/pinfs/health/problems'
 		at alice "cd ~/pinfs; ${choices[choice]}; sync files/; diff -r ~/files-backup/ files/; cd"
 		wait_for 30 fails at alice 'grep merged ~/pinfs/health/problems'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The examples of README.md and docs/files.md work as they are printed, in order, on two machines with the default
+# The examples of README.md, docs/pins.md and docs/files.md work as they are printed, in order, with the default
 # configuration. lib/examples.bash reads them from the pages, and compares their output. The tests check their effects.
 # shellcheck disable=SC2154,SC2016 # The libraries set these variables, and the shells of the users expand the commands.
 # bats file_tags=root,brief
@@ -34,6 +34,12 @@ kubo_has_all() {
 
 same_pinsets() {
 	diff <(at alice 'sort ~/pinfs/state/export') <(at bob 'sort ~/pinfs/state/export')
+}
+
+# has_option DOCUMENT FILTER: writes this row of the table in docs/pins.md to the pin $CID, which must pass the jq filter.
+has_option() {
+	grep -F "| \`$1\` |" "$project/docs/pins.md" &&
+		at alice "echo '$1' >pins/\$CID.json; jq -e '$2' pins/\$CID.json"
 }
 
 @test "the examples of the README work in order" {
@@ -74,6 +80,58 @@ same_pinsets() {
 	at alice 'diff <(sort ~/pins.json) <(sort state/export) && grep -x bread files/notes/list.txt'
 	wait_for 30 same_pinsets
 	wait_for 30 kubo_has_all bob
+}
+
+@test "the examples of docs/pins.md work in order" {
+	start alice ./run ''
+	page_open docs/pins.md
+
+	stage "each write replaces the options by a row of the table, but one machine cannot keep two copies"
+	type_until 'sed -i'
+	has_option '{"name":"report"}' '.name == "report"'
+	has_option '{"expire_in":"90d"}' '.name == "" and ((.expire_at[:19] + "Z" | fromdate) - now) / 86400 > 89'
+	has_option '{"metadata":{"owner":"sales"}}' '.metadata.owner == "sales" and .expire_at[:4] == "0001"'
+	has_option '{}' '.metadata == null and .replication_factor_min == -1'
+	run ! has_option '{"replication":2}' true
+	at alice 'head -n 1 why | grep "not enough peers"'
+	has_option '{"name":"report"}' true
+
+	stage "the renamed pin is found by its name, and a retry is accepted"
+	type_until @tsv
+	wait_for 30 at alice 'test -e "status/by/pinned/$CID.json"'
+	type_until new.csv
+	at alice 'echo 1 >"status/$CID.json"'
+
+	stage "the table adds two pins, of which the batch removes one, and the clean-up is allowed"
+	type_until 'cp ~/pinfs/state/export'
+	prints alice 'cat files/two; echo; cat state/allow' $'two\n5000'
+
+	stage "the import brings back a pin, and sets a folder back"
+	at alice 'mkdir files/photos; echo old >files/photos/file; sync files/'
+	type_next
+	at alice 'rm "pins/$CID.json"; echo new >files/photos/file; sync files/'
+	type_until merge
+	wait_for 30 prints alice 'cat files/report-2026 files/photos/file' $'Annual report\nold'
+
+	stage "the merge brings back a pin, and keeps a newer one"
+	at alice 'rm "pins/$CID.json"; echo {} >pins/bafkqaaa.json'
+	type_until 'rm -r'
+	at alice 'test -e "pins/$CID.json" -a -e pins/bafkqaaa.json; sort state/export >~/before-reset'
+
+	stage "the reset empties a machine that is alone, and the last dump undoes it"
+	type_until '$DUMP'
+	prints alice 'ls pins/' ''
+	at alice 'DUMP=$(ls backups/ | tail -n 1)'
+	type_until audit
+	at alice 'sort state/export | cmp - ~/before-reset'
+
+	stage "a removed pin returns with its options"
+	at alice 'cp "pins/$CID.json" ~/removed.json; rm "pins/$CID.json"'
+	type_until restore.json
+	at alice 'cmp "pins/$CID.json" ~/removed.json'
+
+	stage "the imports for a new cluster are accepted; procedures.bats and admin_commands.bats check their effects"
+	type_rest
 }
 
 @test "the examples of docs/files.md work after those of the README" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Runs the commands in docs/raft.md, backup.md and restore.md on a raft cluster. They are read from the pages.
+# Runs the commands in docs/raft.md, backup.md and pins.md on a raft cluster. They are read from the pages.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
 # bats file_tags=root,long,tsan-release
 load ../bats/lib/common
@@ -29,7 +29,7 @@ setup_file() {
 	removed=$(cid_of "pin 1")
 	rm "$(mnt 1)/pins/$removed.json"
 	page=$project/docs/backup.md commands "Without an archive" | type_as alice
-	page=$project/docs/restore.md commands "Bring back removed pins" | type_as alice
+	page=$project/docs/pins.md commands "Bring back removed pins" | type_as alice
 	[ -s "$(mnt 1)/pins/$removed.json" ]
 	wait_for 10 agree 1 2 3
 	cmp "$(home_of 1)/pins.json" <(grep -vF "$removed" "$(mnt 2)/state/export")
