@@ -93,7 +93,7 @@ stage() {
 timers() {
 	local setting
 	for setting in "$@"; do
-		grep -rqF "timer_ms(\"${setting%%=*}\"" "$project"/{archive,cluster,consensus,content,daemon,folders,fs,http,ipfs,net,store} || {
+		grep -rqF "timer_ms(\"${setting%%=*}\"" "$project"/{archive,cluster,consensus,content,daemon,folders,fs,http,ipfs,net,store,tracker} || {
 			echo "there is no timer ${setting%%=*}" >&2
 			return 1
 		}
