@@ -3,7 +3,7 @@ subdir('overlay')
 # The files from the lowest to the highest. Each calls only files that are listed before it.
 content_lib = static_library('content',
   # Parts that do not use struct content
-  'blocking_kubo.c', 'upload.c', 'segments.c', 'actors.c', 'listing.c',
+  'blocking_kubo.c', 'upload.c', 'segments.c', 'actors.c', 'listing.c', 'fallback.c',
   # Tasks, and the state that each run of a task updates
   'threads.c', 'task.c', 'durable.c', 'block_cache.c', 'scheduler.c',
   # Reading the pinset and the blocks of Kubo

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/fallback.h"
 #include "content/internal.h"
 #include "store/holes.h"
 #include "store/pinset.h"
-#include "store/versions/last_versions.h"
 #include "store/versions/timeline.h"
 #include "types/hash.h"
 #include "types/name.h"
@@ -407,7 +407,7 @@ static void fall_back(struct content *content, const struct store_txn *txn, stru
 	const struct history_viewer viewer = { last_own_edit, &content->actors };
 	struct substitute fallback;
 
-	if (last_versions_find_fallback(txn, &ret->cid, &viewer, &fallback) < 0)
+	if (fallback_find(txn, &ret->cid, &viewer, &fallback) < 0)
 		return;
 	cid_copy(&ret->cid, &fallback.cid);
 	ret->time_ns = clock_ns_of(fallback.stored, 0);

@@ -15,9 +15,8 @@
  *   - If a folder has concurrent versions that are not merged yet, each peer gives the plain
  *     name to the version that contains the last edit made on that peer.
  *   - If a peer cannot fetch the present version, it "falls back": it shows the last version of
- *     which it has a whole or usable copy (store/versions/last_versions.h). This can happen if the
- *     peer that wrote the present version is down, or if the fetch of a block has stalled or
- *     failed.
+ *     which it has a whole or usable copy (content/fallback.h). This can happen if the peer that
+ *     wrote the present version is down, or if the fetch of a block has stalled or failed.
  *
  * Threads: functions that take a struct content need content.lock.
  */

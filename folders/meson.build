@@ -1,7 +1,7 @@
 # The files from the lowest to the highest. Each calls only files that are listed before it.
 folders_lib = static_library('folders',
   # Pure rules, and reading versions from the pinset
-  'versions/heads.c', 'versions/retention.c', 'versions/present.c', 'versions/removed_names.c',
+  'versions/heads.c', 'versions/retention.c', 'versions/present.c', 'versions/removed_names.c', 'versions/last_fate.c',
   'versions/pressure.c', 'versions/vanished.c', 'versions/record_scan.c', 'versions/supersede.c', 'versions/versions.c',
   # Joining a cluster with own folders
   'joining/own_pins.c', 'joining/own_names.c', 'joining/newcomer_steps.c',

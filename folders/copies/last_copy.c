@@ -18,10 +18,10 @@
 #include "cluster/safety/complete.h"
 #include "content/content.h"
 #include "folders/internal.h"
+#include "folders/versions/last_fate.h"
 #include "folders/versions/sweep.h"
 #include "store/checks.h"
 #include "store/holes.h"
-#include "store/versions/last_versions.h"
 #include "store/versions/notes.h"
 #include "tracker/tracker.h"
 #include "types/hash.h"
@@ -94,7 +94,7 @@ static int read_verdict(const struct store_txn *txn, const struct note *note,
 		strcpy(reading->folder, note->folder);
 		reading->rows += reading->history.n;
 	}
-	return last_versions_judge(txn, note, &reading->history, reading->context, ret);
+	return last_fate_judge(txn, note, &reading->history, reading->context, ret);
 }
 
 /* While an import is applied, or names are being indexed, a name can seem to be gone. */

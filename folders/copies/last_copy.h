@@ -3,7 +3,7 @@
  * this peer's last complete copy of the folder. So it stays pinned in Kubo, and the store records
  * it as a "last version". This module queues the unpin when the version is no longer needed.
  * Usually that happens at once, because this peer has a later complete version. The exact rules are
- * in store/versions/last_versions.h.
+ * in folders/versions/last_fate.h.
  *
  * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
  * folders owns the module's state.

@@ -1,7 +1,7 @@
 /*
  * Finds out whether moved files have arrived in the folders that only other members hold. Until a
  * holder of such a folder has confirmed its present version, the move is awaited
- * (store/versions/last_versions.h): the holder can be off for longer than the version from which
+ * (folders/versions/last_fate.h): the holder can be off for longer than the version from which
  * the files came stays in the pinset. A peer that none of the holders trusts would never get an
  * answer, so their refusal ends the wait too.
  *

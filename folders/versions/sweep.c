@@ -21,6 +21,7 @@
 #include "folders/internal.h"
 #include "folders/merging/splits.h"
 #include "folders/versions/eviction.h"
+#include "folders/versions/last_fate.h"
 #include "folders/versions/overridden.h"
 #include "folders/versions/present.h"
 #include "folders/versions/record_scan.h"
@@ -30,7 +31,6 @@
 #include "store/holes.h"
 #include "store/pinset.h"
 #include "store/remote_damage.h"
-#include "store/versions/last_versions.h"
 #include "tracker/tracker.h"
 #include "util/array.h"
 #include "util/clock.h"
@@ -219,8 +219,7 @@ static void note_move(struct moves *moves, const struct store_txn *txn, const st
 			     (!status->was_pinned || holes.has_unfetched);
 
 	if (holes.has_unfetched || !holes_is_usable(txn, &pin->cid))
-		add_move(moves,
-			 last_versions_lack_move(txn, pin, info->borrowed) ? info->borrowed : 0,
+		add_move(moves, last_fate_lacks_move(txn, pin, info->borrowed) ? info->borrowed : 0,
 			 is_late ? arrived : 0, holes.has_accepted);
 }
 

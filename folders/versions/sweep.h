@@ -44,7 +44,7 @@ void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed);
  * earlier version for each new one. */
 void sweep_note_new_version(struct folders *folders);
 
-/* Fills @ret (store/versions/last_versions.h) from the last pass. The latest move is unknown while
+/* Fills @ret (folders/versions/last_fate.h) from the last pass. The latest move is unknown while
  * a pass has yet to read changed pins. Returns false before the first pass, and after a failed
  * one. */
 bool sweep_read_context(struct folders *folders, struct last_context *ret);

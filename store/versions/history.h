@@ -15,7 +15,7 @@
  * 2. A leaves the cluster before any other peer has copied the new version.
  * 3. The earlier versions expire, and the other peers unpin them.
  * So each version of which this peer has a whole or partial copy becomes a last version when it
- * leaves the pinset, until last_versions.h allows unpinning it, or a user gives it up.
+ * leaves the pinset, until folders/versions/last_fate.h lets it go, or a user gives it up.
  *
  * history_resolve is the only rule for which of several pins has the name.
  *

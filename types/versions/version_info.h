@@ -87,7 +87,7 @@ struct version_info {
 	 * the removed version gets a value above @stored.
 	 *
 	 * Until a peer has fetched files/b, its only copy of x may be in an old version of files/a.
-	 * These times tell which version that is (store/versions/last_versions.h).
+	 * These times tell which version that is (folders/versions/last_fate.h).
 	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */

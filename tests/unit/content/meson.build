@@ -10,6 +10,9 @@ test('changes', executable('test_changes', 'test_changes.c', link_whole: content
   link_args: '-Wl,--wrap=uv_cond_timedwait', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
+test('fallback', executable('test_fallback', 'test_fallback.c', dependencies: [content_dep, sodium, unit]),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
 test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)
 

@@ -1,135 +1,8 @@
-/* Tests which version stands in for a present one, and how long a last version stays. */
+/* Tests how long a last version stays, and that it can be shown meanwhile. */
 #include "tests/lib/unit.h"
 
-#include <errno.h>
-
-#include "store/holes.h"
-#include "store/versions/last_versions.h"
-#include "tests/unit/store/records_fixture.h"
-
-#define ALICE actor_of(ACTOR_EDIT, 4)
-#define BOB actor_of(ACTOR_EDIT, 8)
-
-#define PRESENT HISTORY_PRESENT
-#define EARLIER HISTORY_EARLIER
-#define LAST HISTORY_LAST_VERSION
-
-enum copy {
-	NONE,
-	PROBABLE,
-	WHOLE,
-	REMOTE,
-	AWAITED,
-	USABLE,
-};
-
-struct version {
-	enum history_state state;
-	enum copy copy;
-	const char *holes;   /* one letter for each hole of a partial copy */
-	uint64_t alice, bob; /* the numbers of their last edits, or 0 */
-	const char *name;    /* The default is "photos". */
-	int64_t stored;      /* The default is the number of the version. */
-	int64_t borrowed;
-	unsigned update; /* the number of the version in pin_update, or 0 */
-	bool is_removed, is_suffixed, is_foreign;
-};
-
-static void put_holes(struct store_txn *t, const struct cid *cid, const struct version *version)
-{
-	const struct partial_copy copy = { .cid = *cid,
-					   .n_holes = strlen(version->holes),
-					   .has_root = true,
-					   .is_surveyed = true };
-	struct buf list = BUF_INIT(0);
-	struct cid block;
-
-	for (const char *letter = version->holes; *letter; letter++) {
-		block = fix_cid((unsigned)*letter);
-		assert_int_equal(0,
-				 holes_append(&list, &(struct hole){ block.bytes, block.len, "" }));
-	}
-	assert_int_equal(0, holes_put(t, &copy, &list, &(struct buf){ 0 }));
-	assert_int_equal(0, checks_put(t, cid, &(struct check_record){ .is_doubted = true }));
-	for (const char *letter = version->holes; version->copy == USABLE && *letter; letter++) {
-		block = fix_cid((unsigned)*letter);
-		assert_int_equal(
-		    0, holes_set_facts(t, &block, &(struct hole_facts){ .is_lost = true }));
-	}
-	assert_int_equal(version->copy == USABLE, holes_review(t, cid));
-	buf_deinit(&list);
-}
-
-static void make_pin(unsigned number, const struct version *version, struct pin *ret)
-{
-	const struct stamp alice = { version->alice, ALICE }, bob = { version->bob, BOB };
-	const enum version_end end = version->is_removed ? VERSION_REMOVED : VERSION_REPLACED;
-	const char *name = version->name ? version->name : "photos";
-	struct version_vector vector = { 0 };
-	struct version_info info;
-
-	fix_make(PIN(number, name, .is_foreign = version->is_foreign,
-		     .end = version->state == PRESENT ? VERSION_PRESENT : end),
-		 ret);
-	if (version->update)
-		ret->pin_update = fix_cid(version->update);
-	version_info_read(ret, &info);
-	info.stored = ret->timestamp = version->stored ? version->stored : number;
-	info.borrowed = version->name ? info.stored : version->borrowed;
-	info.suffixed = version->is_suffixed;
-	assert_int_equal(0, version_info_write(ret, &info));
-	if (!version->alice && !version->bob)
-		return;
-	assert_int_equal(0, version_vector_restore(&vector, &ret->cid, name,
-						   version->alice ? alice : bob, "laptop"));
-	if (version->bob)
-		assert_int_equal(0, version_vector_see(&vector, bob, "desktop"));
-	assert_int_equal(0, version_vector_write(ret, &vector));
-	version_vector_deinit(&vector);
-}
-
-static void put_version(struct store_fix *f, unsigned number, struct version version)
-{
-	struct status_row status = { .status = STATUS_PIN_ERROR,
-				     .was_pinned = version.copy == PROBABLE };
-	struct store_txn *t = store_fix_write(f);
-	struct pin pin;
-
-	if (version.copy == WHOLE || version.copy == REMOTE)
-		status.status = version.copy == WHOLE ? STATUS_PINNED : STATUS_REMOTE;
-	make_pin(number, &version, &pin);
-	assert_int_equal(0, status_put(t, store_fix_set(t, &pin, RANK_LATE), &status));
-	if (version.holes)
-		put_holes(t, &pin.cid, &version);
-	if (version.state == LAST)
-		store_fix_unset(t, &pin.cid);
-	assert_int_equal(0, store_commit(t));
-	pin_deinit(&pin);
-}
-
-#define put(f, number, ...) put_version(f, number, (struct version){ __VA_ARGS__ })
-
-static int last_edit_of_alice(void *arg, const struct version_vector *vector, uint64_t *ret)
-{
-	const struct seen_actor *seen = version_vector_find(vector, ALICE);
-
-	*ret = seen ? seen->last.number : 0;
-	return 0;
-}
-
-/* Returns the number of Alice's fallback, or 0. */
-static unsigned fallback_of(struct store_fix *f, unsigned present)
-{
-	static const struct history_viewer alice = { .last_edit = last_edit_of_alice };
-	const struct cid cid = fix_cid(present);
-	struct store_txn *t = store_fix_read(f);
-	struct substitute found;
-	const int r = last_versions_find_fallback(t, &cid, &alice, &found);
-
-	store_read_end(t);
-	assert_true(r == 0 || r == -ENOENT);
-	return r == 0 ? fix_number(&found.cid) : 0;
-}
+#include "folders/versions/last_fate.h"
+#include "tests/unit/content/fallback_fixture.h"
 
 static int list_all_pins(void *txn, const struct version_vector *vector, struct buf *ret)
 {
@@ -151,7 +24,7 @@ static enum last_fate fate_during_move(struct store_fix *f, unsigned number, int
 
 	assert_int_equal(0, notes_find_last_version(t, &cid, &note));
 	assert_int_equal(0, history_read(t, note.folder, &history));
-	assert_int_equal(0, last_versions_judge(t, &note, &history, &context, &verdict));
+	assert_int_equal(0, last_fate_judge(t, &note, &history, &context, &verdict));
 	history_deinit(&history);
 	store_read_end(t);
 	return verdict.fate;
@@ -176,30 +49,6 @@ RECORDS_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
 	put(f, 2, PRESENT, WHOLE);
 	assert_int_equal(0, fallback_of(f, 2));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 1));
-}
-
-RECORDS_TEST(the_fallback_is_the_last_version_that_is_here)
-{
-	put(f, 5, PRESENT, NONE);
-	put(f, 4, EARLIER, NONE);
-	assert_int_equal(0, fallback_of(f, 5));
-	put(f, 2, LAST, WHOLE);
-	put(f, 1, EARLIER, WHOLE);
-	assert_int_equal(2, fallback_of(f, 5));
-	put(f, 3, EARLIER, PROBABLE);
-	assert_int_equal(3, fallback_of(f, 5));
-}
-
-RECORDS_TEST(what_a_name_had_before_its_removal_does_not_return)
-{
-	put(f, 1, LAST, WHOLE);
-	put(f, 2, EARLIER, NONE, .is_removed = true);
-	put(f, 4, PRESENT, NONE);
-	assert_int_equal(0, fallback_of(f, 4));
-	put(f, 2, EARLIER, WHOLE, .is_removed = true);
-	assert_int_equal(0, fallback_of(f, 4));
-	put(f, 3, EARLIER, WHOLE);
-	assert_int_equal(3, fallback_of(f, 4));
 }
 
 RECORDS_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
@@ -265,31 +114,7 @@ RECORDS_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 	assert_int_equal(LAST_HAND_OVER, fate_of(f, 1));
 }
 
-RECORDS_TEST(a_former_holder_falls_back_only_to_the_version_directly_before_the_present_one)
-{
-	put(f, 1, EARLIER, REMOTE);
-	put(f, 2, EARLIER, WHOLE);
-	put(f, 4, PRESENT, REMOTE, .update = 2);
-	assert_int_equal(2, fallback_of(f, 4));
-	put(f, 3, EARLIER, REMOTE, .update = 2);
-	assert_int_equal(0, fallback_of(f, 4));
-	put(f, 4, PRESENT, REMOTE, .bob = 4, .update = 2);
-	assert_int_equal(0, fallback_of(f, 4));
-	put(f, 4, PRESENT, NONE, .update = 2);
-	assert_int_equal(2, fallback_of(f, 4));
-}
-
 /* ---- merges ---- */
-
-RECORDS_TEST(a_former_holder_falls_back_to_a_side_of_a_merge_but_no_further)
-{
-	put(f, 1, EARLIER, WHOLE, .alice = 5, .bob = 1);
-	put(f, 2, EARLIER, REMOTE, .alice = 2, .bob = 6);
-	put(f, 4, PRESENT, REMOTE, .alice = 5, .bob = 7, .update = 1);
-	assert_int_equal(1, fallback_of(f, 4));
-	put(f, 3, EARLIER, REMOTE, .alice = 5, .bob = 6, .update = 1);
-	assert_int_equal(0, fallback_of(f, 4));
-}
 
 RECORDS_TEST(a_peer_never_shows_less_than_it_has_saved)
 {
@@ -305,18 +130,6 @@ RECORDS_TEST(a_peer_never_shows_less_than_it_has_saved)
 	assert_int_equal(3, fallback_of(f, 4));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 1));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 2));
-}
-
-RECORDS_TEST(an_own_incomplete_version_comes_before_a_complete_one_without_its_edit)
-{
-	put(f, 1, EARLIER, WHOLE, .alice = 5);
-	put(f, 2, PRESENT, NONE, .alice = 7);
-	assert_int_equal(0, fallback_of(f, 2));
-	put(f, 3, PRESENT, NONE, .alice = 7, .bob = 8);
-	put(f, 4, PRESENT, NONE, .alice = 7, .bob = 9);
-	assert_int_equal(2, fallback_of(f, 4));
-	fix_remove(f, 2);
-	assert_int_equal(0, fallback_of(f, 4));
 }
 
 RECORDS_TEST(an_own_edit_that_the_shown_version_lacks_is_no_reason_to_keep_or_show_it)
@@ -344,15 +157,6 @@ RECORDS_TEST(each_new_hole_keeps_one_version)
 	put(f, 5, PRESENT, WHOLE, .bob = 5);
 	assert_int_equal(LAST_UNPIN, fate_of(f, 1));
 	assert_int_equal(LAST_UNPIN, fate_of(f, 3));
-}
-
-RECORDS_TEST(a_usable_version_is_shown_and_can_be_a_fallback)
-{
-	put(f, 1, EARLIER, WHOLE);
-	put(f, 2, PRESENT, USABLE, "a");
-	assert_int_equal(0, fallback_of(f, 2));
-	put(f, 3, PRESENT, AWAITED, "ab");
-	assert_int_equal(2, fallback_of(f, 3));
 }
 
 RECORDS_TEST(a_copy_that_is_not_usable_is_kept_but_not_shown)
