@@ -36,6 +36,7 @@ struct version {
 	int64_t borrowed;
 	unsigned update; /* the number of the version in pin_update, or 0 */
 	bool is_removed, is_suffixed, is_foreign;
+	bool was_whole; /* The partial copy was whole before it got its holes. */
 };
 
 static inline void put_holes(struct store_txn *t, const struct cid *cid,
@@ -44,6 +45,7 @@ static inline void put_holes(struct store_txn *t, const struct cid *cid,
 	const struct partial_copy copy = { .cid = *cid,
 					   .n_holes = strlen(version->holes),
 					   .has_root = true,
+					   .was_whole = version->was_whole,
 					   .is_surveyed = true };
 	struct buf list = BUF_INIT(0);
 	struct cid block;
