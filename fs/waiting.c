@@ -14,6 +14,7 @@
 #include "fs/caller.h"
 #include "fs/internal.h"
 #include "fs/ops/previous.h"
+#include "util/backoff.h"
 #include "util/clock.h"
 
 #define CHECK_MS 250 /* interval between two checks of the deadlines */
@@ -203,9 +204,7 @@ static bool will_repeat(const struct waiting *waiting, int status)
 static void repeat_later(struct waiting *waiting)
 {
 	waiting->rq = NULL;
-	waiting->pause_ms = waiting->pause_ms ? 2 * waiting->pause_ms : CHECK_MS;
-	if (waiting->pause_ms > RESTORE_MS_MAX)
-		waiting->pause_ms = RESTORE_MS_MAX;
+	waiting->pause_ms = backoff_next_ms(waiting->pause_ms, CHECK_MS, RESTORE_MS_MAX);
 	waiting->until_ms = clock_mono_ms() + waiting->pause_ms;
 	waiting_add(waiting);
 }

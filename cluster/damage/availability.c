@@ -21,6 +21,7 @@
 #include "tracker/kubo.h"
 #include "tracker/tracker.h"
 #include "types/hash.h"
+#include "util/backoff.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/pace.h"
@@ -40,11 +41,6 @@
 #define LISTED_PER_REST_MS 50
 /* Accepted holes delay no work, so hearings skip them for this time per missing block. */
 #define ACCEPTED_REST_MS 20
-
-/* A pause that doubles. It is over if the struct is zeroed. */
-struct backoff {
-	int64_t until_ms, length_ms;
-};
 
 /* Times are monotonic. */
 struct availability {
@@ -76,14 +72,6 @@ struct availability {
 	struct tracker_batch batch;
 	struct confirms counts;
 };
-
-static void backoff_extend(struct backoff *backoff)
-{
-	backoff->length_ms = backoff->length_ms > 0 ? 2 * backoff->length_ms : PAUSE_MIN_MS;
-	if (backoff->length_ms > PAUSE_MAX_MS)
-		backoff->length_ms = PAUSE_MAX_MS;
-	backoff->until_ms = clock_mono_ms() + backoff->length_ms;
-}
 
 static void set_deadline(struct availability *availability, int64_t time_ms)
 {
@@ -269,7 +257,7 @@ static void end_hearing(struct availability *availability, int status)
 		log_warn("could not find out who has the missing blocks: %s; retrying",
 			 strerror(-status));
 	move_set(&availability->offered, &hearing->offered);
-	backoff_extend(&availability->pause);
+	backoff_extend(&availability->pause, clock_mono_ms(), PAUSE_MIN_MS, PAUSE_MAX_MS);
 	availability->rest_until_ms = now_ms + REST_MIN_MS + n_denied * REST_PER_BLOCK_MS +
 				      (int64_t)hearing->n_listed / LISTED_PER_REST_MS;
 	if (hearing->skips_accepted)
@@ -411,7 +399,7 @@ static void on_page_answered(void *arg, const struct supplier *suppliers, size_t
 	}
 	if (availability->hearing.offered.n > 0 &&
 	    clock_mono_ms() >= availability->retry.until_ms) {
-		backoff_extend(&availability->retry);
+		backoff_extend(&availability->retry, clock_mono_ms(), PAUSE_MIN_MS, PAUSE_MAX_MS);
 		tracker_retry_holes(availability->cluster->tracker);
 	}
 	ask_next_page(availability, r);

@@ -4,6 +4,7 @@
 
 #include "cluster/members/members_internal.h"
 #include "types/reach.h"
+#include "util/backoff.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -170,7 +171,7 @@ void members_search(struct members *members, bool missing, uint64_t now)
 {
 	/* A new member first gets the time to connect to all others itself: it is heard of at once,
 	 * and each answer to a search names all members. */
-	uint64_t first_ms = members->n * MEMBERS_SEARCH_PACE_MS;
+	int64_t first_ms = (int64_t)members->n * MEMBERS_SEARCH_PACE_MS;
 
 	if (!missing) {
 		members->search_ms = 0;
@@ -182,8 +183,7 @@ void members_search(struct members *members, bool missing, uint64_t now)
 		search_missing(members);
 	if (first_ms < MEMBERS_SEARCH_MS)
 		first_ms = MEMBERS_SEARCH_MS;
-	members->search_ms = members->search_ms == 0 ? first_ms : 2 * members->search_ms;
-	if (members->search_ms > MEMBERS_ASK_MS)
-		members->search_ms = MEMBERS_ASK_MS;
+	members->search_ms =
+	    (uint64_t)backoff_next_ms((int64_t)members->search_ms, first_ms, MEMBERS_ASK_MS);
 	members->search_at = now + members->search_ms;
 }

@@ -24,9 +24,10 @@ enum relay_step relay_search_step(struct relay_search *search,
 	size_t next = 0;
 
 	if (situation->n_relays > search->n_relays) /* A new relay may do better. */
-		search->pause_ms = search->again_ms = 0;
+		search->pause = (struct backoff){ 0 };
 	search->n_relays = situation->n_relays;
-	if (search->is_trying || situation->n_relays == 0 || situation->now_ms < search->again_ms ||
+	if (search->is_trying || situation->n_relays == 0 ||
+	    situation->now_ms < search->pause.until_ms ||
 	    situation->missing_ms < wait_ms(search, situation))
 		return RELAY_STEP_WAIT;
 	if (!search->has_dialled && !search->was_relayed) {
@@ -48,10 +49,7 @@ void relay_search_note_answer(struct relay_search *search, int64_t now_ms)
 	if (++search->failures < search->n_relays && search->failures < RELAY_ROUND_MAX)
 		return;
 	search->failures = 0;
-	search->pause_ms = search->pause_ms == 0 ? PAUSE_MIN_MS : 2 * search->pause_ms;
-	if (search->pause_ms > RELAY_PAUSE_MAX_MS)
-		search->pause_ms = RELAY_PAUSE_MAX_MS;
-	search->again_ms = now_ms + search->pause_ms;
+	backoff_extend(&search->pause, now_ms, PAUSE_MIN_MS, RELAY_PAUSE_MAX_MS);
 }
 
 void relay_search_end(struct relay_search *search, bool is_relayed)

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "types/peerid.h"
+#include "util/backoff.h"
 
 /* Direct dials get this time before the first circuit, and so does the circuit of the other end. */
 #define RELAY_WAIT_MS 3000
@@ -27,8 +28,7 @@ struct relay_search {
 	struct peerid relay; /* the relay that was asked last */
 	size_t n_relays;     /* number of possible relays at the last step */
 	unsigned failures;   /* number of failed requests since the last pause */
-	/* The length and the end of the last pause. */
-	int64_t pause_ms, again_ms;
+	struct backoff pause;
 };
 
 struct relay_situation {

@@ -18,6 +18,7 @@
 #include "consensus/crdt/local.h"
 #include "consensus/crdt/pending.h"
 #include "consensus/crdt/set.h"
+#include "util/backoff.h"
 
 #define LOG_AREA "crdt"
 #include "util/log.h"
@@ -304,9 +305,8 @@ static void resume_done(struct store_batch *batch, int status)
 
 	crdt->busy = false;
 	if (status < 0) {
-		crdt->resume_ms = crdt->resume_ms ? 2 * crdt->resume_ms : RESUME_MS;
-		if (crdt->resume_ms > RESUME_MS_MAX)
-			crdt->resume_ms = RESUME_MS_MAX;
+		crdt->resume_ms =
+		    (unsigned)backoff_next_ms(crdt->resume_ms, RESUME_MS, RESUME_MS_MAX);
 		log_err("could not resume an import or a large batch: %s; retrying in %u s",
 			strerror(-status), crdt->resume_ms / 1000);
 		uv_timer_start(&crdt->resume_timer, resume_again, crdt->resume_ms, 0);

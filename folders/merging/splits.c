@@ -18,6 +18,7 @@
 #include "folders/versions/versions.h"
 #include "tracker/kubo.h"
 #include "util/array.h"
+#include "util/backoff.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/timer.h"
@@ -474,8 +475,8 @@ static void note_result(struct splits *splits, const struct attempt *attempt, co
 	progress->tried_heads = attempt->heads_hash;
 	if (split->state != attempt->state)
 		return;
-	progress->pause_ms =
-	    progress->pause_ms < PAUSE_MAX_MS / 2 ? 2 * progress->pause_ms : PAUSE_MAX_MS;
+	progress->pause_ms = backoff_next_ms(progress->pause_ms, least_ms, PAUSE_MAX_MS);
+	/* The last pause can be a short one, after an attempt that did not fail. */
 	if (progress->pause_ms < least_ms)
 		progress->pause_ms = least_ms;
 	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
