@@ -39,19 +39,6 @@ struct add_car_stream {
 	bool is_invalid; /* A length was invalid, so Kubo reads no further. */
 };
 
-/* size of the fixed signature and the header that begin a CARv2 file */
-#define ADD_CAR_V2_BYTES 51
-
-/*
- * Reads the root CID from the CARv1 header of @n bytes at @data. In a CAR file, a length prefix
- * precedes the header; @data must point past that prefix. Returns:
- *  - 0 on success.
- *  - -EINVAL if the header has no root, or more than one.
- *  - -EBADMSG if the header is malformed; @e is not set. The caller then forwards that header to
- *    Kubo, which rejects it with a better message than pinfs could give.
- */
-int add_car_read(const uint8_t *data, size_t n, struct cid *ret_root, struct err *e);
-
 /* Begins a file with this @root, and appends a header without roots to @out. The random text
  * @secret is borrowed. Returns 0 or -errno. */
 int add_car_begin(struct add_car_stream *stream, const struct cid *root, const char *secret,
@@ -66,11 +53,3 @@ int add_car_end(struct add_car_stream *stream, struct buf *out);
 
 /* Frees the memory of @stream. */
 void add_car_deinit(struct add_car_stream *stream);
-
-/* Returns whether the @n bytes at @data can be the beginning of a CARv2 file, which wraps a CARv1
- * file. */
-bool add_car_is_v2(const uint8_t *data, size_t n);
-
-/* Reads the offset and length of the wrapped CARv1 file from a CARv2 header. Returns 0, or -EBADMSG
- * if the offset is invalid. */
-int add_car_find_v1(const uint8_t data[ADD_CAR_V2_BYTES], uint64_t *ret_at, uint64_t *ret_len);

@@ -11,6 +11,7 @@
 
 #include "http/headers.h"
 #include "http/uri.h"
+#include "types/car.h"
 #include "util/base_enc.h"
 #include "util/varint.h"
 
@@ -339,7 +340,8 @@ static int form_replace_root(struct add_form *form, size_t n, bool complete, str
 	len += (uint64_t)head;
 	if (len > n)
 		return complete ? form_reject_car(form, len) : 0;
-	r = add_car_read(form->in.data + head, (size_t)len - (size_t)head, &root, e);
+	r = car_read_head(form->in.data + head, (size_t)len - (size_t)head, &root, e);
+	/* Kubo rejects a malformed header with a better message than pinfs could give. */
 	if (r == -EBADMSG || (r == 0 && form->left < len))
 		return form_reject_car(form, len);
 	if (r == 0)
@@ -356,10 +358,10 @@ static int form_replace_root(struct add_form *form, size_t n, bool complete, str
 /* Strips the CARv2 wrapper from the CARv1 file inside it. */
 static int form_unwrap_car(struct add_form *form, size_t n, bool complete)
 {
-	if (n < ADD_CAR_V2_BYTES)
+	if (n < CAR_V2_HEAD_BYTES)
 		return complete ? form_reject_car(form, n) : 0;
-	if (add_car_find_v1(form->in.data, &form->skip, &form->left) < 0)
-		return form_reject_car(form, ADD_CAR_V2_BYTES);
+	if (car_find_v1(form->in.data, &form->skip, &form->left) < 0)
+		return form_reject_car(form, CAR_V2_HEAD_BYTES);
 	form->is_v2 = true;
 	return 1;
 }
@@ -381,7 +383,7 @@ static int form_car(struct add_form *form, struct buf *out, struct err *e)
 		return err_set(e, -EINVAL, "EOF"); /* the reference's error text */
 	if (n == 0)
 		return 0;
-	if (!form->is_v2 && add_car_is_v2(form->in.data, n))
+	if (!form->is_v2 && car_is_v2(form->in.data, n))
 		return form_unwrap_car(form, n, end);
 	return form_replace_root(form, n, end, out, e);
 }

@@ -219,7 +219,7 @@ static void assert_car(const char *car, size_t n)
 		assert_int_equal(file.end - file.p, sizeof(NO_ROOTS BLOCK) - 1);
 		assert_memory_equal(file.p, NO_ROOTS BLOCK, sizeof(NO_ROOTS BLOCK) - 1);
 		file = next_file(&form);
-		assert_int_equal(add_car_read(file.p + 1, file.p[0], &guard, &e), 0);
+		assert_int_equal(car_read_head(file.p + 1, file.p[0], &guard, &e), 0);
 		assert_true(cid_equal(&guard, &found->guard));
 		cid_of_block(CODEC_DAG_CBOR, file.end - found->added, found->added, &guard);
 		assert_true(cid_equal(&guard, &found->guard));
