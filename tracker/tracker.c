@@ -121,7 +121,8 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 	if (op && op_is_running(op))
 		op_cancel(op);
 	/* A version may stay for the history, and still need the check that it was queued for. */
-	tracker->partials.history_is_due |= tracker->partials.n_copies > 0;
+	if (tracker->partials.n_copies > 0)
+		due_set(tracker, DUE_HISTORY);
 	runtime_schedule(tracker);
 	runtime_publish(tracker, cid, 0, refusal ? STATUS_UNPIN_ERROR : STATUS_UNPIN_QUEUED,
 			refusal);

@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 
 #include "ipfs/walk/subtrees.h"
+#include "tracker/core/due.h"
 #include "tracker/core/keep.h"
 #include "tracker/core/kubo_monitor.h"
 #include "tracker/core/ops.h"
@@ -70,6 +71,7 @@ struct tracker {
 	} awaited;
 
 	struct tracker_runtime runtime;
+	struct tracker_due due;
 	struct tracker_keep keep;
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;

@@ -241,11 +241,6 @@ struct tracker_ops {
 	struct list running, unanswered, finished;
 	unsigned n_uncommitted; /* The number of operations in OP_FINISHED or OP_COMMITTING. */
 
-	/* The check of a version has begun with a base from before the last scrub, which resets
-	 * this.
-	 */
-	bool has_old_base;
-
 	unsigned slots;    /* The current number of slots in each lane. */
 	int64_t usual_ms;  /* The moving average of the duration of a pin/ls call. */
 	int64_t halved_ms; /* The monotonic time at which @slots was last halved. */

@@ -239,7 +239,8 @@ void partial_summarize(struct tracker *tracker)
 	partials->n_copies = 0;
 	partials->revision = holes_revision(txn);
 	for (copy.cid.len = 0; holes_next_copy(txn, &copy.cid, &copy) == 0; partials->n_copies++) {
-		partials->frames_are_due |= !copy.is_framed;
+		if (!copy.is_framed)
+			due_set(tracker, DUE_FRAMES);
 		if (!is_kept(tracker, txn, &copy.cid))
 			continue;
 		add_to_summary(partials, txn, &copy);
@@ -267,9 +268,9 @@ void partial_tick(struct tracker *tracker)
 
 void partial_request_review(struct tracker *tracker)
 {
-	struct tracker_partials *partials = &tracker->partials;
-
-	partials->is_outdated = partials->frame_checks_are_due = partials->history_is_due = true;
+	tracker->partials.is_outdated = true;
+	due_set(tracker, DUE_FRAME_CHECKS);
+	due_set(tracker, DUE_HISTORY);
 	partial_summarize(tracker);
 }
 
@@ -539,7 +540,7 @@ int partial_save_collection(struct store_txn *txn)
 
 void tracker_retry_holes(struct tracker *tracker)
 {
-	atomic_store(&tracker->partials.retries_are_due, true);
+	due_set(tracker, DUE_HOLE_RETRIES);
 	pace_note_work(tracker->opt.pace);
 }
 
@@ -549,7 +550,8 @@ void partial_note_saved(struct tracker *tracker, unsigned change)
 
 	if (tracker->closing)
 		return;
-	tracker->partials.is_outdated = tracker->partials.frames_are_due = true;
+	tracker->partials.is_outdated = true;
+	due_set(tracker, DUE_FRAMES);
 	if (change != 0 && events->holes_changed)
 		events->holes_changed(events->arg);
 	runtime_schedule(tracker);

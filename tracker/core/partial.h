@@ -28,11 +28,6 @@ struct tracker_partials {
 	uint64_t revision; /* see holes_revision */
 	bool is_outdated;
 	int64_t next_summary_ms;
-
-	/* Requests to the higher parts, each of which resets its flag. */
-	bool frames_are_due, frame_checks_are_due; /* partial_pin.h */
-	bool history_is_due;                       /* repair.h */
-	atomic_bool retries_are_due;               /* repair.h */
 };
 
 /* Frees the summary. */

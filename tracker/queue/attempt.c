@@ -257,8 +257,9 @@ static void start_check(struct op *op)
 {
 	op_move(op, OP_VERIFYING);
 	op->check.cid = &op->cid;
-	op->tracker->ops.has_old_base |= op->folder != 0 && !op->check.base.is_partial &&
-					 verified_is_old(op->tracker, &op->check.base);
+	if (op->folder != 0 && !op->check.base.is_partial &&
+	    verified_is_old(op->tracker, &op->check.base))
+		due_set(op->tracker, DUE_SCRUB_PASS);
 	op->check.is_direct = is_direct(op);
 	op->check.is_new_pin = op->may_have_pinned;
 	op->check.is_framed = cid_defined(&op->holes.frame) && !op->may_have_pinned;

@@ -167,17 +167,24 @@ static void retry(struct tracker *tracker, const struct store_txn *txn, const st
 		tracker_recover(tracker, cid);
 }
 
+/* Makes the next search of the history also check the copies without new damage. */
+static void retry_history(struct tracker *tracker)
+{
+	tracker->repair.retries_next = true;
+	due_set(tracker, DUE_HISTORY);
+}
+
 static void retry_filled(struct tracker *tracker)
 {
-	struct cid *cid = &tracker->repair.filled;
+	const struct cid *cid = &tracker->due.filled;
 	struct store_txn *txn;
 
 	if (!cid_defined(cid) || store_read(tracker->opt.store, &txn) < 0)
 		return;
 	if (!(keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET))
-		tracker->repair.retries_next = tracker->partials.history_is_due = true;
+		retry_history(tracker);
 	retry(tracker, txn, cid);
-	cid->len = 0;
+	due_set_filled(tracker, NULL);
 	store_read_end(txn);
 }
 
@@ -227,11 +234,11 @@ void repair_continue(struct tracker *tracker)
 	list_each_entry (struct op, op, &tracker->ops.running, link)
 		ask_if_stalled(op);
 	retry_filled(tracker);
-	if (!repair->is_searching && tracker->partials.history_is_due) {
+	if (!repair->is_searching && due_clear(tracker, DUE_HISTORY)) {
 		repair->is_searching = true;
 		repair->list = KEEP_LIST_LAST_VERSIONS;
 		repair->retries = repair->retries_next;
-		repair->retries_next = tracker->partials.history_is_due = false;
+		repair->retries_next = false;
 	}
 	if (!repair->is_searching || repair->recheck.is_running ||
 	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
@@ -246,12 +253,12 @@ void repair_tick(struct tracker *tracker)
 	struct partial_copy copy = { .n_holes = 0 };
 	struct store_txn *txn;
 
-	if (!atomic_load(&tracker->partials.retries_are_due) || !tracker->monitor.known.up ||
+	if (!due_has(tracker, DUE_HOLE_RETRIES) || !tracker->monitor.known.up ||
 	    store_read(tracker->opt.store, &txn) < 0)
 		return;
-	atomic_store(&tracker->partials.retries_are_due, false);
+	due_clear(tracker, DUE_HOLE_RETRIES);
 	while (holes_next_copy(txn, &copy.cid, &copy) == 0) {
-		tracker->repair.retries_next = tracker->partials.history_is_due = true;
+		retry_history(tracker);
 		retry(tracker, txn, &copy.cid);
 	}
 	store_read_end(txn);

@@ -21,7 +21,6 @@ struct tracker_repair {
 	    retries_next; /* This or the next search also checks copies without new damage. */
 	enum keep_list list;
 	struct keep_place place;
-	struct cid filled; /* a copy whose hole is filled, and that needs a retry; or undefined */
 };
 
 /* Starts the questions and the checks that are due. Call it after runtime_schedule. */

@@ -104,7 +104,7 @@ static void on_root_unpinned(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 
-	tracker->partial_pins.has_unpinned = true;
+	due_set(tracker, DUE_GARBAGE);
 	end_work(tracker, status == -ENOENT ? 0 : status, e);
 }
 
@@ -227,7 +227,7 @@ static int write_damage(struct store_txn *txn, struct store_batch *batch)
 
 static void on_damage_written(struct store_batch *batch, int status)
 {
-	tracker_of(batch)->partials.history_is_due = true;
+	due_set(tracker_of(batch), DUE_HISTORY);
 	on_last_batch(batch, status < 0 ? status : -EIO);
 }
 
@@ -249,7 +249,7 @@ static void on_built(void *arg, int status, const struct err *e)
 	}
 	/* Each pass gets here, so retries of all copies could keep this one from its turn. */
 	if (status == -EEXIST)
-		cid_copy(&tracker->repair.filled, &tracker->partial_pins.copy.cid);
+		due_set_filled(tracker, &tracker->partial_pins.copy.cid);
 	if (is_damaged)
 		submit(tracker, write_damage, on_damage_written);
 	else if (!end_if_failed(tracker, status, e))
@@ -436,14 +436,13 @@ static int write_collection(struct store_txn *txn, struct store_batch *batch)
 
 static void begin_pass(struct tracker *tracker)
 {
-	struct tracker_partials *partials = &tracker->partials;
 	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
 
 	partial_pins->is_passing = partial_pins->is_complete = true;
 	partial_pins->is_for_collection = partial_pins->done != NULL;
 	partial_pins->checks_all =
-	    partial_pins->is_for_collection || partials->frame_checks_are_due;
-	partials->frames_are_due = partials->frame_checks_are_due = false;
+	    due_clear(tracker, DUE_FRAME_CHECKS) || partial_pins->is_for_collection;
+	due_clear(tracker, DUE_FRAMES);
 	partial_pins->after.len = partial_pins->copy.cid.len = 0;
 	partial_pins->error.code = 0;
 	if (partial_pins->is_for_collection && partial_pins->urgency != PARTIAL_PIN_LOSE_NOTHING &&
@@ -463,7 +462,7 @@ static void end_pass(struct tracker *tracker)
 	if (error.code < 0) {
 		log_dbg("%s", error.msg);
 		partial_pins->resume_ms = clock_mono_ms() + RETRY_MS;
-		tracker->partials.frame_checks_are_due = true;
+		due_set(tracker, DUE_FRAME_CHECKS);
 	}
 	if (!partial_pins->is_for_collection)
 		return;
@@ -496,10 +495,8 @@ static bool search(struct tracker *tracker)
 /* Until a round has ended, Kubo may have lost the pins on which the surveys rely. */
 static bool is_due(const struct tracker *tracker)
 {
-	const struct tracker_partials *partials = &tracker->partials;
-
-	return (partials->frames_are_due || partials->frame_checks_are_due) &&
-	       partials->n_copies > 0 && tracker->monitor.known.compared &&
+	return (due_has(tracker, DUE_FRAMES) || due_has(tracker, DUE_FRAME_CHECKS)) &&
+	       tracker->partials.n_copies > 0 && tracker->monitor.known.compared &&
 	       !tracker->space.gc.is_running && !tracker->closing &&
 	       clock_mono_ms() >= tracker->partial_pins.resume_ms;
 }

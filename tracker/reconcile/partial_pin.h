@@ -41,7 +41,6 @@ struct tracker_partial_pins {
 	struct err error;  /* the first one */
 	bool is_complete;  /* No copy was left that needs a frame. */
 	int64_t resume_ms; /* After an error, the next pass waits until this monotonic time. */
-	bool has_unpinned; /* A collection can free space again. admission.c resets this. */
 
 	/* The collection that waits, if @done is set. */
 	partial_pin_done_fn done;

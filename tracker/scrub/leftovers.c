@@ -15,13 +15,15 @@ static bool is_leftover(struct tracker *tracker, const struct store_txn *txn, co
 /* The next collection that fails makes all leftovers get another check. */
 static void note_failure(struct tracker *tracker)
 {
-	block_marks_deinit(&tracker->space.gc.checked_leftovers);
+	block_marks_deinit(&tracker->leftovers.checked);
 }
 
 static void consider(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
 {
-	struct block_marks *checked = &tracker->space.gc.checked_leftovers;
+	struct block_marks *checked = &tracker->leftovers.checked;
 
+	if (due_clear(tracker, DUE_LEFTOVER_CHECKS))
+		block_marks_deinit(checked);
 	if (block_marks_have(checked, cid) || !is_leftover(tracker, txn, cid))
 		return;
 	if (buf_printf(&tracker->leftovers.cids, "%s%c", cid_text(cid).s, '\0') < 0 ||
@@ -60,7 +62,7 @@ static void begin_search(struct tracker *tracker, const struct store_txn *txn)
 {
 	struct partial_copy copy = { .n_holes = 0 };
 
-	tracker->space.gc.suspects_leftovers = false;
+	due_clear(tracker, DUE_LEFTOVER_SEARCH);
 	while (holes_next_copy(txn, &copy.cid, &copy) == 0)
 		consider(tracker, txn, &copy.cid);
 	if (kubo_pin_ls(tracker->opt.kubo, KUBO_RECURSIVE, on_listed, on_listing_done, tracker,
@@ -76,7 +78,8 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 
 	if (result == RECHECK_ABORTED || result == RECHECK_UNSAVED)
 		note_failure(tracker);
-	tracker->partials.frame_checks_are_due |= result == RECHECK_DAMAGED;
+	if (result == RECHECK_DAMAGED)
+		due_set(tracker, DUE_FRAME_CHECKS);
 	runtime_schedule(tracker);
 }
 
@@ -107,7 +110,7 @@ void leftovers_continue(struct tracker *tracker)
 	const struct tracker_leftovers *leftovers = &tracker->leftovers;
 	struct store_txn *txn;
 
-	if ((leftovers->cids.len == 0 && !tracker->space.gc.suspects_leftovers) ||
+	if ((leftovers->cids.len == 0 && !due_has(tracker, DUE_LEFTOVER_SEARCH)) ||
 	    leftovers->listing || leftovers->recheck.is_running || tracker->closing ||
 	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
 	    store_read(tracker->opt.store, &txn) < 0)
@@ -124,4 +127,5 @@ void leftovers_stop(struct tracker *tracker)
 	if (tracker->leftovers.listing)
 		kubo_cancel(tracker->leftovers.listing);
 	buf_deinit(&tracker->leftovers.cids);
+	block_marks_deinit(&tracker->leftovers.checked);
 }

@@ -16,6 +16,8 @@ struct tracker_leftovers {
 	struct buf cids; /* terminated texts */
 	size_t next;     /* the offset of the first one that is not checked */
 	struct recheck recheck;
+	/* The leftovers that have got a check since the last DUE_LEFTOVER_CHECKS. */
+	struct block_marks checked;
 };
 
 /* Does the next piece of work. Call it after runtime_schedule. */

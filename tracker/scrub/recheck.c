@@ -176,7 +176,8 @@ static void on_outcome_written(struct store_batch *batch, int status)
 		results_publish(tracker, (const void *)outcome->changed.data,
 				(unsigned)(outcome->changed.len / sizeof(uint64_t)));
 	}
-	tracker->partials.history_is_due |= outcome->spreads && status == 0;
+	if (outcome->spreads && status == 0)
+		due_set(tracker, DUE_HISTORY);
 	if (outcome->error[0] || outcome->holes_change != 0)
 		partial_note_saved(tracker, outcome->holes_change);
 	if (outcome->waiting)

@@ -376,9 +376,11 @@ static void end_stage(struct tracker *tracker)
 	tracker->scrub.place = (struct keep_place){ .serial = 0 };
 	if (state->stage == SCRUB_UNHASHED) /* The next stage tries these copies again. */
 		state->n_unchecked = 0;
-	if (state->stage == SCRUB_PARTS && tracker->ops.has_old_base && state->n_unchecked == 0)
+	if (state->stage == SCRUB_PARTS && due_has(tracker, DUE_SCRUB_PASS) &&
+	    state->n_unchecked == 0)
 		state->stage = SCRUB_UNHASHED; /* The cursor may have passed that version. */
-	tracker->ops.has_old_base &= state->stage != SCRUB_UNHASHED;
+	if (state->stage == SCRUB_UNHASHED)
+		due_clear(tracker, DUE_SCRUB_PASS);
 	if (state->stage++ >= SCRUB_PARTS) {
 		if (state->n_unchecked == 0)
 			state->ended_ns = clock_now_ns();
@@ -602,7 +604,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	scrub->first_new =
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
 	scrub->given_up_code = 0;
-	tracker->space.gc.has_new_hole = false;
+	due_clear(tracker, DUE_SCRUB);
 	scrub->is_backdating = true;
 	scrub->backdated = (struct check_place){ { 0 } };
 	scrub->place = (struct keep_place){ .serial = 0 };
@@ -666,7 +668,7 @@ void scrub_tick(struct tracker *tracker)
 	if (!is_running(&scrub->state)) {
 		const int64_t next_ns = due_ns(tracker, &scrub->state);
 
-		if (next_ns != 0 && (next_ns <= now || tracker->space.gc.has_new_hole))
+		if (next_ns != 0 && (next_ns <= now || due_has(tracker, DUE_SCRUB)))
 			begin(tracker, false);
 		return;
 	}

@@ -260,9 +260,8 @@ void admission_enforce(struct tracker *tracker)
 	int64_t next_ms;
 
 	repo_gc_publish(tracker);
-	if (tracker->partial_pins.has_unpinned)
+	if (due_clear(tracker, DUE_GARBAGE))
 		repo_space_note_unpinned(tracker);
-	tracker->partial_pins.has_unpinned = false;
 	list_each_entry (const struct op, op, &tracker->ops.running, link) {
 		has_watched |= op->room.limit == FETCH_WATCHED && op->state != OP_VERIFYING;
 		has_fetching |= repo_space_has_fetched(op);

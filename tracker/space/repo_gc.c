@@ -48,7 +48,6 @@ void repo_gc_deinit(struct tracker *tracker)
 	buf_deinit(&tracker->space.gc.keys);
 	block_marks_deinit(&tracker->space.gc.met_holes);
 	block_marks_deinit(&tracker->space.gc.searched_holes);
-	block_marks_deinit(&tracker->space.gc.checked_leftovers);
 }
 
 /* ---- reports ---- */
@@ -192,11 +191,13 @@ static void note_gc_error(struct tracker *tracker, const char *error)
 	if (!strstr(error, KUBO_GC_HOLE))
 		return;
 	gc->has_met_hole = true;
-	if (gc->knows_all_holes)
-		gc->has_new_hole |= remember_hole(&gc->met_holes, error);
-	gc->suspects_leftovers = tracker->space.state.guarded;
-	if (gc->suspects_leftovers && remember_hole(&gc->searched_holes, error))
-		block_marks_deinit(&gc->checked_leftovers);
+	if (gc->knows_all_holes && remember_hole(&gc->met_holes, error))
+		due_set(tracker, DUE_SCRUB);
+	if (tracker->space.state.guarded) {
+		due_set(tracker, DUE_LEFTOVER_SEARCH);
+		if (remember_hole(&gc->searched_holes, error))
+			due_set(tracker, DUE_LEFTOVER_CHECKS);
+	}
 	if (gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC)
 		cancel(tracker, GC_IS_DOOMED);
 }

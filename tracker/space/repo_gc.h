@@ -50,11 +50,8 @@ struct repo_gc {
 	struct room recorded;         /* the schedule in that record */
 	bool knows_all_holes;         /* Each partial copy had its frame when the @call began. */
 	struct block_marks met_holes; /* the errors of Kubo about other holes */
-	bool has_new_hole; /* One of these is new. The scrub resets this when it begins. */
-	/* The errors about any holes since a collection has last met none, and the leftovers
-	 * (leftovers.h) that have got a check since the newest of these errors. */
-	struct block_marks searched_holes, checked_leftovers;
-	bool suspects_leftovers;  /* leftovers.c resets this when it begins to search. */
+	/* The errors about any holes since a collection has last met none. */
+	struct block_marks searched_holes;
 	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */
 	unsigned n_repeats;       /* How often that collection has been repeated (gc_repeat.h). */
 	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the restoration */
