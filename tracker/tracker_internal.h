@@ -14,6 +14,8 @@
 
 #include "ipfs/walk/subtrees.h"
 #include "tracker/core/due.h"
+#include "tracker/core/facts.h"
+#include "tracker/core/gates.h"
 #include "tracker/core/keep.h"
 #include "tracker/core/kubo_monitor.h"
 #include "tracker/core/ops.h"
@@ -59,9 +61,6 @@ struct tracker {
 	struct subtrees subtrees;
 	/* The bytes that all checks have hashed. Any thread may read it. */
 	_Atomic uint64_t checked_bytes;
-	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
-	 * lack blocks. scrub.c sets it, and any thread may read it. */
-	atomic_bool doubts_disk;
 	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
 	 * @lock protects them. */
 	struct tracker_awaited {
@@ -72,6 +71,7 @@ struct tracker {
 
 	struct tracker_runtime runtime;
 	struct tracker_due due;
+	struct tracker_facts facts;
 	struct tracker_keep keep;
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;

@@ -351,7 +351,7 @@ static void on_lock(void *arg, int status, const struct err *e)
 	runtime_unref(tracker);
 }
 
-void kubo_monitor_probe_lock(struct tracker *tracker, bool has_own_gc)
+void kubo_monitor_probe_lock(struct tracker *tracker)
 {
 	struct kubo_monitor *monitor = &tracker->monitor;
 	int64_t now = clock_mono_ms();
@@ -361,8 +361,8 @@ void kubo_monitor_probe_lock(struct tracker *tracker, bool has_own_gc)
 		log_info("Kubo collects garbage: pins wait until it has finished");
 		monitor->is_locked = true;
 	}
-	if (monitor->lock_call || has_own_gc || !monitor->known.up || monitor->is_suspect ||
-	    (!monitor->is_locked && !ops_have_stalled_pin(tracker)))
+	if (monitor->lock_call || tracker->facts.runs_collection || !monitor->known.up ||
+	    monitor->is_suspect || (!monitor->is_locked && !ops_have_stalled_pin(tracker)))
 		return;
 	runtime_ref(tracker);
 	if (kubo_pin_lock(tracker->opt.kubo, on_lock, tracker, &monitor->lock_call) < 0)

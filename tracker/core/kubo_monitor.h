@@ -105,9 +105,8 @@ void kubo_monitor_note_restart(struct tracker *tracker);
 /* Requests the size of Kubo's repository, unless such a request is running. */
 void kubo_monitor_refresh_repo(struct tracker *tracker);
 
-/* Detects a garbage collection that Kubo or another program has started. Call it each second.
- * @has_own_gc says that the tracker itself runs a collection, which needs no detection. */
-void kubo_monitor_probe_lock(struct tracker *tracker, bool has_own_gc);
+/* Detects a garbage collection that Kubo or another program has started. Call it each second. */
+void kubo_monitor_probe_lock(struct tracker *tracker);
 
 /* Sets tracker_kubo.compared: a round has checked all pins with the status `pinned` against
  * Kubo. */

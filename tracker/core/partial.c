@@ -247,7 +247,7 @@ void partial_summarize(struct tracker *tracker)
 		hide_blocks = hide_blocks || partial_hides_blocks(tracker, txn, &copy);
 	}
 	store_read_end(txn);
-	atomic_store(&partials->hide_blocks, hide_blocks && tracker->space.state.guarded);
+	atomic_store(&partials->hide_blocks, hide_blocks && tracker->facts.is_guarded);
 	abandon_blocks(&before, &partials->damaged);
 	block_marks_deinit(&before);
 	partials->is_outdated = false;
@@ -278,7 +278,7 @@ void partial_request_review(struct tracker *tracker)
 
 bool partial_may_frame(const struct tracker *tracker, bool is_version)
 {
-	return is_version || tracker->space.state.guarded;
+	return is_version || tracker->facts.is_guarded;
 }
 
 bool partial_may_copy(const struct tracker *tracker)

@@ -65,7 +65,8 @@ enum proof verified_proof(const struct tracker *tracker, const struct store_txn 
 	if (r != -ENOENT)
 		return r == 0 && !record.is_doubted ? PROOF_COPY : PROOF_NONE;
 	is_version = verified_is_version(pin);
-	if (status->status != STATUS_PINNED && !is_version && atomic_load(&tracker->doubts_disk))
+	if (status->status != STATUS_PINNED && !is_version &&
+	    atomic_load(&tracker->facts.doubts_disk))
 		return PROOF_NONE;
 	if (status->status == STATUS_PINNED ||
 	    counts_unrecorded(tracker, serial, is_version, status_was_pinned(status)))
@@ -79,20 +80,20 @@ enum proof verified_proof(const struct tracker *tracker, const struct store_txn 
 
 struct check_time verified_time(const struct tracker *tracker, int64_t ns)
 {
-	const struct scrub *scrub = &tracker->scrub;
+	const struct tracker_facts *facts = &tracker->facts;
 
-	return (struct check_time){ ns, scrub->is_backdating ? -1 : scrub->state.began_ns };
+	return (struct check_time){ ns, facts->scrub_is_backdating ? -1 : facts->scrub_began_ns };
 }
 
 bool verified_is_overtaken(const struct tracker *tracker, struct check_time time)
 {
-	return time.scrub_ns != tracker->scrub.state.began_ns;
+	return time.scrub_ns != tracker->facts.scrub_began_ns;
 }
 
 /* Returns the start of the last scrub, or 0 if the clock was set back to before it. */
 static int64_t scrub_began_ns(const struct tracker *tracker)
 {
-	const int64_t began_ns = tracker->scrub.state.began_ns;
+	const int64_t began_ns = tracker->facts.scrub_began_ns;
 
 	return began_ns <= clock_now_ns() ? began_ns : 0;
 }

@@ -44,12 +44,8 @@ void queue_deinit(struct tracker *tracker)
 /* Returns whether another operation can start in @lane. */
 static bool can_start(const struct tracker *tracker, enum lane lane)
 {
-	/* Kubo answers no pin/add now, or it may have no space for one. */
-	bool paused = tracker->monitor.is_suspect || repo_space_is_collecting(tracker) ||
-		      repo_space_is_unknown(tracker);
-
-	return !paused && tracker->ops.n_uncommitted < UNCOMMITTED_MAX &&
-	       !ops_lane_is_full(tracker, lane);
+	return gate_is_open(tracker, JOB_OPERATION) && !repo_space_is_unknown(tracker) &&
+	       tracker->ops.n_uncommitted < UNCOMMITTED_MAX && !ops_lane_is_full(tracker, lane);
 }
 
 /* Returns whether a call for @cid is running. A cancelled call counts: Kubo may still

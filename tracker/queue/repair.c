@@ -241,8 +241,8 @@ void repair_continue(struct tracker *tracker)
 		repair->retries_next = false;
 	}
 	if (!repair->is_searching || repair->recheck.is_running ||
-	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
-	    awaits_base(tracker) || store_read(tracker->opt.store, &txn) < 0)
+	    !gate_is_open(tracker, JOB_REPAIR) || awaits_base(tracker) ||
+	    store_read(tracker->opt.store, &txn) < 0)
 		return;
 	search(tracker, txn);
 	store_read_end(txn);

@@ -264,7 +264,7 @@ static void build(struct tracker *tracker, bool is_root_pinned)
 	const struct kubo_partial_pin_options opt = {
 		.root = &partial_pins->copy.cid,
 		.marks = &partial_pins->marks,
-		.repository = tracker->space.blocks.s[0] ? &tracker->space.repository : NULL,
+		.repository = facts_repository(tracker),
 		.confirms_holes =
 		    is_root_pinned && !(partial_pins->is_for_collection &&
 					partial_pins->urgency == PARTIAL_PIN_LOSE_UNCHECKED),
@@ -492,13 +492,11 @@ static bool search(struct tracker *tracker)
 	return r < 0;
 }
 
-/* Until a round has ended, Kubo may have lost the pins on which the surveys rely. */
 static bool is_due(const struct tracker *tracker)
 {
 	return (due_has(tracker, DUE_FRAMES) || due_has(tracker, DUE_FRAME_CHECKS)) &&
-	       tracker->partials.n_copies > 0 && tracker->monitor.known.compared &&
-	       !tracker->space.gc.is_running && !tracker->closing &&
-	       clock_mono_ms() >= tracker->partial_pins.resume_ms;
+	       tracker->partials.n_copies > 0 && gate_is_open(tracker, JOB_PARTIAL_PIN) &&
+	       !tracker->closing && clock_mono_ms() >= tracker->partial_pins.resume_ms;
 }
 
 void partial_pin_continue(struct tracker *tracker)

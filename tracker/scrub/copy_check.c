@@ -17,12 +17,9 @@
 struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
 						 const struct cid *cid)
 {
-	struct kubo_walk_options opt = { .tree.root = cid,
-					 .data_folder = store_folder(tracker->opt.store) };
-
-	if (tracker->space.blocks.s[0])
-		opt.repository = &tracker->space.repository;
-	return opt;
+	return (struct kubo_walk_options){ .tree.root = cid,
+					   .data_folder = store_folder(tracker->opt.store),
+					   .repository = facts_repository(tracker) };
 }
 
 /* Returns false if the partial @base has lost its survey since it was chosen, and is not whole. */

@@ -113,8 +113,8 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 			  clock_mono_ms() >= check->rm_due_ms &&
 			  kubo_damage_is(&check->block, KUBO_DAMAGE_CHANGED);
 		check->next_block += goes_on;
-	} else if (status == -EIO && tracker->space.state.guarded) {
-		goes_on = kubo_disk_discard(&tracker->space.repository, &check->block);
+	} else if (status == -EIO && tracker->facts.is_guarded) {
+		goes_on = kubo_disk_discard(&tracker->facts.repository, &check->block);
 	} else if (status == -EIO && tracker->opt.kubo_config->heal_with_repo_verify) {
 		goes_on = save_wrong_block(tracker, data, &failure) == 0;
 		check->n_saved += goes_on;

@@ -24,10 +24,10 @@ static bool is_due(struct tracker *tracker)
 	const struct repo_space *space = &tracker->space;
 	const int64_t now_ms = clock_mono_ms();
 
-	return space->state.guarded && space->gc.has_met_hole &&
+	return tracker->facts.is_guarded && space->gc.has_met_hole &&
 	       space->gc.n_repeats < REPEATS_MAX &&
 	       now_ms >= space->state.collected_ms + (PAUSE_MS << space->gc.n_repeats) &&
-	       tracker->monitor.known.compared && !is_busy(tracker) &&
+	       gate_is_open(tracker, JOB_COLLECTION_REPEAT) && !is_busy(tracker) &&
 	       !tracker_collections_wait(tracker) && !tracker_holes_delay_gc(tracker);
 }
 

@@ -112,8 +112,7 @@ void leftovers_continue(struct tracker *tracker)
 
 	if ((leftovers->cids.len == 0 && !due_has(tracker, DUE_LEFTOVER_SEARCH)) ||
 	    leftovers->listing || leftovers->recheck.is_running || tracker->closing ||
-	    !tracker->monitor.known.compared || repo_space_is_collecting(tracker) ||
-	    store_read(tracker->opt.store, &txn) < 0)
+	    !gate_is_open(tracker, JOB_LEFTOVERS) || store_read(tracker->opt.store, &txn) < 0)
 		return;
 	if (leftovers->cids.len > 0)
 		check_next(tracker, txn);

@@ -158,11 +158,13 @@ static void on_state_written(struct store_batch *batch, int status)
 		log_warn("could not save the progress of the scrub: %s", strerror(-status));
 	/* A store that cannot be written must not stop the scrub from checking copies. */
 	if (saved->backdates && saved->state.began_ns == scrub->state.began_ns) {
-		scrub->is_backdating &= status == 0 && saved->has_more;
+		if (status < 0 || !saved->has_more)
+			facts_set_scrub(saved->tracker, scrub->state.began_ns, false);
 		scrub->backdated = saved->to;
-		if (!scrub->is_backdating && saved->tracker->partials.n_copies > 0)
-			tracker_reconcile(
-			    saved->tracker); /* Its retries read the partial copies. */
+		/* The retries of the round read the partial copies. */
+		if (!saved->tracker->facts.scrub_is_backdating &&
+		    saved->tracker->partials.n_copies > 0)
+			tracker_reconcile(saved->tracker);
 	}
 	scrub->n_saving--;
 	work(saved->tracker);
@@ -210,7 +212,7 @@ static void save_state(struct tracker *tracker)
 	saved->state = tracker->scrub.state;
 	saved->state.after = tracker->scrub.place.serial;
 	saved->state.bytes += tracker->scrub.pin_bytes;
-	saved->backdates = tracker->scrub.is_backdating;
+	saved->backdates = tracker->facts.scrub_is_backdating;
 	saved->from = tracker->scrub.backdated;
 	saved->batch.fn = write_state;
 	saved->batch.done = on_state_written;
@@ -365,7 +367,7 @@ static void publish_disk_doubt(struct tracker *tracker)
 {
 	const struct scrub_record *state = &tracker->scrub.state;
 
-	atomic_store(&tracker->doubts_disk, state->disk_failed_ns > all_checked_ns(state));
+	facts_set_disk_doubt(tracker, state->disk_failed_ns > all_checked_ns(state));
 }
 
 static void end_stage(struct tracker *tracker)
@@ -426,14 +428,13 @@ static void work(struct tracker *tracker)
 
 	if (!is_running(&scrub->state) || scrub->n_saving > 0 || tracker->closing)
 		return;
-	if (scrub->is_backdating) {
+	if (tracker->facts.scrub_is_backdating) {
 		save_state(tracker);
 		return;
 	}
 	if (pinset_check_is_running(tracker->opt.store))
 		return; /* The search would skip a damaged row. The next tick tries again. */
-	if (scrub->recheck.is_running || scrub->is_resting || !tracker->monitor.known.compared ||
-	    tracker->monitor.path_call || tracker->monitor.is_suspect ||
+	if (scrub->recheck.is_running || scrub->is_resting || !gate_is_open(tracker, JOB_SCRUB) ||
 	    store_read(tracker->opt.store, &txn) < 0)
 		return;
 	result = search(tracker, txn);
@@ -605,7 +606,6 @@ static void begin(struct tracker *tracker, bool is_fast)
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
 	scrub->given_up_code = 0;
 	due_clear(tracker, DUE_SCRUB);
-	scrub->is_backdating = true;
 	scrub->backdated = (struct check_place){ { 0 } };
 	scrub->place = (struct keep_place){ .serial = 0 };
 	pthread_mutex_lock(&tracker->lock);
@@ -620,6 +620,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	memcpy(scrub->state.failure, last.failure, sizeof(last.failure));
 	scrub->state.began_ns += !is_running(&scrub->state);
 	pthread_mutex_unlock(&tracker->lock);
+	facts_set_scrub(tracker, scrub->state.began_ns, true);
 	scrub->paced_ms = 0;
 	scrub->paced_bytes = 0;
 	subtrees_renew(&tracker->subtrees, salt_of_entries(tracker));
@@ -640,12 +641,12 @@ int tracker_scrub(struct tracker *tracker, bool is_fast)
 void scrub_note_disk_failure(struct tracker *tracker, bool is_over)
 {
 	subtrees_forget(&tracker->subtrees);
-	if (!is_over && atomic_load(&tracker->doubts_disk))
+	if (!is_over && atomic_load(&tracker->facts.doubts_disk))
 		return;
 	pthread_mutex_lock(&tracker->lock);
 	tracker->scrub.state.disk_failed_ns = clock_now_ns();
 	pthread_mutex_unlock(&tracker->lock);
-	atomic_store(&tracker->doubts_disk, true);
+	facts_set_disk_doubt(tracker, true);
 	subtrees_renew(&tracker->subtrees, salt_of_entries(tracker));
 	if (is_over && interval_ns(tracker) != 0)
 		begin(tracker, false);
@@ -696,7 +697,8 @@ void scrub_init(struct tracker *tracker)
 		store_read_end(txn);
 	}
 	scrub->place.serial = scrub->state.after;
-	scrub->is_backdating = is_running(&scrub->state) && scrub->state.n_pins == 0;
+	facts_set_scrub(tracker, scrub->state.began_ns,
+			is_running(&scrub->state) && scrub->state.n_pins == 0);
 	scrub->paced_bytes = scrub->state.bytes;
 	subtrees_init(&tracker->subtrees, store_folder(tracker->opt.store),
 		      salt_of_entries(tracker));

@@ -43,7 +43,8 @@ struct scrub {
 	struct scrub_record state;
 	uint64_t pin_bytes; /* What the running check has read. */
 
-	bool is_backdating; /* No check may start yet. The records from @backdated on are left. */
+	/* While tracker_facts.scrub_is_backdating is set, no check starts, and the records from
+	 * here on are left. */
 	struct check_place backdated;
 
 	struct recheck recheck;

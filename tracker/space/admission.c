@@ -150,7 +150,8 @@ enum admission admission_decide(struct op *op)
 
 	if (miss)
 		miss->serial = op->serial;
-	if (!(space->state.guarded || op->room.size > 0) || !tracker_room_measure(tracker, &room))
+	if (!(tracker->facts.is_guarded || op->room.size > 0) ||
+	    !tracker_room_measure(tracker, &room))
 		return ADMIT_FETCH;
 	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
 	if (verdict == ROOM_FREE)
@@ -160,7 +161,7 @@ enum admission admission_decide(struct op *op)
 	    (verdict == ROOM_NONE ||
 	     (!cid_defined(&op->check.base.cid) && (int64_t)op->room.size > room_for_pins(&room))))
 		repo_gc_start_if_due(tracker, &room, true);
-	if (room.guarded && (space->gc.is_running || repo_space_is_unknown(tracker)))
+	if (room.guarded && (tracker->facts.runs_collection || repo_space_is_unknown(tracker)))
 		return ADMIT_LATER;
 	if (verdict == ROOM_NONE) {
 		refuse(tracker, &room, miss, op->error);
@@ -235,7 +236,7 @@ static void wake_pins(struct tracker *tracker, const struct room *room)
 		space->least = left;
 	space->is_retry_due = space->has_refused && left > 0 && left > space->least + noise;
 	if (!space->is_retry_due || tracker->reconciler.current ||
-	    repo_space_is_collecting(tracker) ||
+	    facts_kubo_is_collecting(tracker) ||
 	    clock_mono_ms() < tracker->reconciler.ended_ms + WAKE_MIN_MS +
 				  WAKE_SHARE * tracker->reconciler.took_ms)
 		return;
@@ -266,7 +267,7 @@ void admission_enforce(struct tracker *tracker)
 		has_watched |= op->room.limit == FETCH_WATCHED && op->state != OP_VERIFYING;
 		has_fetching |= repo_space_has_fetched(op);
 	}
-	if (tracker->closing || !(space->state.guarded || has_watched || space->has_refused) ||
+	if (tracker->closing || !(tracker->facts.is_guarded || has_watched || space->has_refused) ||
 	    !tracker_room_measure(tracker, &room))
 		return;
 	if (has_watched && room_for_pins(&room) <= 0)
@@ -300,6 +301,6 @@ void admission_note_size(struct tracker *tracker)
 	note_misses(tracker, space->state.repo_size);
 	if (was_awaited)
 		admission_enforce(tracker);
-	if (space->blocks.s[0])
+	if (facts_repository(tracker))
 		runtime_schedule(tracker);
 }

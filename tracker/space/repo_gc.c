@@ -36,9 +36,9 @@ void repo_gc_stop(struct tracker *tracker)
 	pthread_mutex_lock(&tracker->lock);
 	room = space->state;
 	pthread_mutex_unlock(&tracker->lock);
-	if (space->gc.is_running)
+	if (tracker->facts.runs_collection)
 		room_note_end(&room, space->gc.began_ms, clock_mono_ms(), true);
-	if (room.guarded && (space->gc.has_record || space->gc.is_running))
+	if (tracker->facts.is_guarded && (space->gc.has_record || tracker->facts.runs_collection))
 		gc_record_save(store_folder(tracker->opt.store), &room, clock_mono_ms());
 	tracker_gc_cancel(tracker);
 }
@@ -57,7 +57,7 @@ void repo_gc_publish(struct tracker *tracker)
 	struct repo_gc *gc = &tracker->space.gc;
 
 	pthread_mutex_lock(&tracker->lock);
-	if (!repo_space_is_collecting(tracker))
+	if (!facts_kubo_is_collecting(tracker))
 		gc->since_ms = 0;
 	else if (gc->since_ms == 0)
 		gc->since_ms = clock_mono_ms();
@@ -124,7 +124,7 @@ static void cancel(struct tracker *tracker, enum gc_cancellation reason)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
-	assert(gc->is_running && gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC);
+	assert(tracker->facts.runs_collection && gc->occasion == RESTORATION_BEFORE_AUTOMATIC_GC);
 	assert(reason != GC_GIVES_WAY || gc->is_early);
 	if (gc->cancellation != GC_NOT_CANCELLED)
 		return;
@@ -138,7 +138,7 @@ static void note_gc_start(struct tracker *tracker)
 	repo_gc_publish(tracker);
 	tracker->space.gc.began_ms = clock_mono_ms();
 	pthread_mutex_lock(&tracker->lock);
-	tracker->space.is_collecting = true;
+	tracker->space.awaits_collected_size = true;
 	room_note_start(&tracker->space.state);
 	pthread_mutex_unlock(&tracker->lock);
 }
@@ -157,10 +157,10 @@ static void note_gc_end(struct tracker *tracker, bool gave_way)
 	else
 		space->was_wanted = false;
 	/* A user who has removed the cause of a failure expects the next start to try again. */
-	space->gc.has_record = space->state.guarded && space->gc.failure.code == 0;
+	space->gc.has_record = tracker->facts.is_guarded && space->gc.failure.code == 0;
 	if (space->gc.failure.code != 0)
 		gc_record_remove(store_folder(tracker->opt.store));
-	if (space->state.guarded)
+	if (tracker->facts.is_guarded)
 		repo_space_await_size(tracker);
 }
 
@@ -193,7 +193,7 @@ static void note_gc_error(struct tracker *tracker, const char *error)
 	gc->has_met_hole = true;
 	if (gc->knows_all_holes && remember_hole(&gc->met_holes, error))
 		due_set(tracker, DUE_SCRUB);
-	if (tracker->space.state.guarded) {
+	if (tracker->facts.is_guarded) {
 		due_set(tracker, DUE_LEFTOVER_SEARCH);
 		if (remember_hole(&gc->searched_holes, error))
 			due_set(tracker, DUE_LEFTOVER_CHECKS);
@@ -283,7 +283,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	else if (status < 0 && e)
 		keep_error(&space->gc, status, e);
 	space->gc.call = NULL;
-	space->gc.is_running = false;
+	facts_set_collection(tracker, false);
 	pthread_mutex_unlock(&tracker->lock);
 	note_gc_end(tracker, gave_way);
 	if (!list_empty(&space->gc.waiting)) {
@@ -395,7 +395,7 @@ static int start_gc(struct tracker *tracker, enum restoration_occasion occasion,
 	struct repo_space *space = &tracker->space;
 	int r = check_gc_is_safe(tracker, e);
 
-	assert(!space->gc.is_running);
+	assert(!tracker->facts.runs_collection);
 	if (r < 0)
 		return r;
 	pthread_mutex_lock(&tracker->lock);
@@ -404,7 +404,7 @@ static int start_gc(struct tracker *tracker, enum restoration_occasion occasion,
 	space->gc.error = space->gc.failure = (struct err){ 0 };
 	space->gc.cause = GC_CAUSE_OTHER;
 	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
-	space->gc.is_running = true;
+	facts_set_collection(tracker, true);
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
 	if (!atomic_exchange(&space->gc.has_met_hole, false))
@@ -424,11 +424,9 @@ static int start_gc(struct tracker *tracker, enum restoration_occasion occasion,
 
 int tracker_admit_gc(struct tracker *tracker, struct err *e)
 {
-	struct repo_gc *gc = &tracker->space.gc;
-
-	if (!gc->is_running)
+	if (!tracker->facts.runs_collection)
 		return check_gc_is_safe(tracker, e);
-	gc->is_early = false;
+	tracker->space.gc.is_early = false;
 	return err_set(e, -EBUSY, "Kubo is already collecting garbage");
 }
 
@@ -437,7 +435,7 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 	struct repo_gc *gc = &tracker->space.gc;
 	int r;
 
-	if (!gc->is_running) {
+	if (!tracker->facts.runs_collection) {
 		r = start_gc(tracker, RESTORATION_BEFORE_REQUESTED_GC, e);
 		if (r == 0 && watch)
 			list_add_tail(&gc->watches, &watch->item);
@@ -455,7 +453,7 @@ void tracker_gc_cancel(struct tracker *tracker)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
-	if (!gc->is_running)
+	if (!tracker->facts.runs_collection)
 		return;
 	gc->cancellation = GC_IS_INTERRUPTED;
 	list_move_all(&gc->waiting, &gc->watches);
@@ -475,9 +473,9 @@ static int start_automatic(struct tracker *tracker, bool is_early)
 
 int repo_gc_repeat(struct tracker *tracker)
 {
-	const struct repo_gc *gc = &tracker->space.gc;
-
-	return gc->is_running ? -EBUSY : start_automatic(tracker, gc->is_early);
+	if (tracker->facts.runs_collection)
+		return -EBUSY;
+	return start_automatic(tracker, tracker->space.gc.is_early);
 }
 
 /* Returns whether a collection would delete blocks that are about to be pinned. It waits for an
@@ -493,8 +491,7 @@ static bool would_lose_work(const struct tracker *tracker, const struct room *ro
 
 void repo_gc_start_if_due(struct tracker *tracker, const struct room *room, bool is_wanted)
 {
-	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
-	    tracker->space.awaits_size || tracker->space.gc.is_running ||
+	if (!gate_is_open(tracker, JOB_COLLECTION) || tracker->space.awaits_size ||
 	    room_collect_ms(room, is_wanted) > clock_mono_ms() || kubo_damage_counts().wrong > 0 ||
 	    would_lose_work(tracker, room) ||
 	    (tracker_holes_delay_gc(tracker) && !has_run_out(tracker)))
@@ -517,7 +514,7 @@ static void update_record(struct tracker *tracker, const struct room *room)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 
-	if (!gc->has_record || tracker->space.is_collecting ||
+	if (!gc->has_record || tracker->space.awaits_collected_size ||
 	    (room->collected_ms == gc->recorded.collected_ms &&
 	     room->has_unpinned == gc->recorded.has_unpinned))
 		return;
@@ -531,7 +528,7 @@ void repo_gc_review(struct tracker *tracker, const struct room *room, bool is_wa
 
 	update_record(tracker, room);
 	gc->is_postponed = room_is_postponed(room, clock_mono_ms());
-	if (!gc->is_running || !gc->is_early)
+	if (!tracker->facts.runs_collection || !gc->is_early)
 		return;
 	if (room_is_urgent(room, is_wanted))
 		gc->is_early = false;

@@ -35,9 +35,8 @@ enum gc_cause {
 
 /* The garbage collections that the tracker starts in Kubo. */
 struct repo_gc {
-	/* The @restoration is running, or the @call that follows it. It changes under
-	 * tracker.lock. */
-	bool is_running;
+	/* While tracker_facts.runs_collection is set, the @restoration runs, or the @call that
+	 * follows it. */
 	struct restoration restoration;
 	struct kubo_call *call;
 	enum restoration_occasion occasion;

@@ -16,7 +16,8 @@ bool tracker_room_measure(struct tracker *tracker, struct room *ret)
 
 	pthread_mutex_lock(&tracker->lock);
 	*ret = tracker->space.state;
-	strcpy(blocks.s, tracker->space.blocks.s);
+	ret->guarded = tracker->facts.is_guarded;
+	strcpy(blocks.s, tracker->facts.blocks.s);
 	pthread_mutex_unlock(&tracker->lock);
 	ret->collections_wait = tracker_collections_wait(tracker);
 	if (!blocks.s[0] || !disk_space_measure(blocks.s, &disk))
@@ -35,7 +36,7 @@ bool tracker_lacks_inodes(struct tracker *tracker)
 	if (!tracker)
 		return false;
 	pthread_mutex_lock(&tracker->lock);
-	blocks = tracker->space.blocks;
+	blocks = tracker->facts.blocks;
 	pthread_mutex_unlock(&tracker->lock);
 	return disk_space_lacks_inodes(blocks.s);
 }
@@ -52,20 +53,20 @@ void repo_space_locate(struct tracker *tracker)
 	memcpy(kubo.id, tracker->monitor.known.id, sizeof(kubo.id));
 	found = kubo_sync_find(&kubo, &repository) && kubo_disk_blocks(&repository, &blocks);
 	pthread_mutex_lock(&tracker->lock);
-	tracker->space.blocks = blocks;
 	if (found)
-		tracker->space.repository = repository;
-	tracker->space.state.guarded = found && kubo_disk_is_own(&repository);
+		facts_set_repository(tracker, &repository, &blocks, kubo_disk_is_own(&repository));
+	else
+		facts_set_repository(tracker, NULL, NULL, false);
 	tracker->space.shares_disk = found && stat(blocks.s, &theirs) == 0 &&
 				     stat(store_folder(tracker->opt.store), &own) == 0 &&
 				     own.st_dev == theirs.st_dev;
 	pthread_mutex_unlock(&tracker->lock);
-	lost_pins_locate(tracker, tracker->space.state.guarded ? &repository : NULL);
+	lost_pins_locate(tracker, tracker->facts.is_guarded ? &repository : NULL);
 }
 
 bool repo_space_is_unknown(const struct tracker *tracker)
 {
-	return tracker->space.blocks.s[0] && tracker->monitor.stat_call &&
+	return facts_repository(tracker) && tracker->monitor.stat_call &&
 	       (tracker->space.awaits_size || !tracker->monitor.known.repo_known);
 }
 
@@ -74,11 +75,6 @@ void repo_space_await_size(struct tracker *tracker)
 	tracker->space.awaits_size = true;
 	tracker->space.size_is_old = tracker->monitor.stat_call != NULL;
 	kubo_monitor_refresh_repo(tracker);
-}
-
-bool repo_space_is_collecting(const struct tracker *tracker)
-{
-	return tracker->space.gc.is_running || tracker->monitor.is_locked;
 }
 
 void repo_space_note_unpinned(struct tracker *tracker)
@@ -107,7 +103,7 @@ static void note_usable(struct tracker *tracker)
 	struct room room;
 	int64_t beyond = 0;
 
-	if (tracker->space.state.guarded && tracker_room_measure(tracker, &room))
+	if (tracker->facts.is_guarded && tracker_room_measure(tracker, &room))
 		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
 			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
 	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
@@ -124,7 +120,8 @@ static void forget_collected(struct tracker *tracker)
 
 	known->passing -= lost < known->passing ? lost : known->passing;
 	/* The growth during a collection hides a part of the loss. */
-	if (space->is_collecting && !space->gc.is_running && !space->state.has_unpinned)
+	if (space->awaits_collected_size && !tracker->facts.runs_collection &&
+	    !space->state.has_unpinned)
 		known->passing = 0;
 }
 
@@ -145,8 +142,9 @@ bool repo_space_note_size(struct tracker *tracker)
 	space->state.repo_max = tracker->monitor.known.repo.storage_max;
 	space->state.inode_bytes = is_measured ? room.inode_bytes : room.collected_inode_bytes;
 	if (tracker->monitor.known.repo_ns != 0)
-		room_note_size(&space->state, space->is_collecting && !space->gc.is_running);
-	space->is_collecting = tracker->space.gc.is_running;
+		room_note_size(&space->state,
+			       space->awaits_collected_size && !tracker->facts.runs_collection);
+	space->awaits_collected_size = tracker->facts.runs_collection;
 	pthread_mutex_unlock(&tracker->lock);
 	note_usable(tracker);
 	return true;

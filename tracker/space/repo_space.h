@@ -40,16 +40,15 @@ struct miss {
 };
 
 struct repo_space {
-	/* Other threads read the next four fields under tracker.lock. They also write
+	/* Other threads read the next three fields under tracker.lock. They also write
 	 * state.has_unpinned and state.took_ms, so the loop too needs the lock to read those. */
-	/* The input for the functions of room.h. Its disk_size and disk_free are not set here,
-	 * because they are measured for each use. */
+	/* The input for the functions of room.h. Only the sizes of the repository and the schedule
+	 * are set here; tracker_room_measure adds the rest. */
 	struct room state;
-	struct path blocks; /* The folder of Kubo's blocks; empty if it is unknown. */
-	bool shares_disk;   /* The data folder of pinfs is on the same disk as @blocks. */
-	/* A collection is running, or it has ended and the repository's new size is not known
+	bool shares_disk; /* The data folder of pinfs is on the same disk as Kubo's blocks. */
+	/* A collection of the tracker has begun, and the repository's size after it is not known
 	 * yet. */
-	bool is_collecting;
+	bool awaits_collected_size;
 
 	/* tracker_room_ask sets the next four fields, on any thread. */
 	_Atomic uint64_t user_requests; /* How often users have asked for space. */
@@ -58,10 +57,9 @@ struct repo_space {
 	_Atomic int64_t lacked_ms; /* The monotonic time at which a user last lacked space, or 0. */
 	atomic_bool expects_room;  /* see tracker_expect_room */
 
-	struct path repository; /* The repository of @blocks, if that is known. */
-	uv_timer_t timer;       /* Starts the next measurement of the disk. */
-	bool was_wanted;        /* A pin or a user has lacked space since the last collection. */
-	bool user_lacks_room;   /* A user has lacked space just before the last measurement. */
+	uv_timer_t timer;     /* Starts the next measurement of the disk. */
+	bool was_wanted;      /* A pin or a user has lacked space since the last collection. */
+	bool user_lacks_room; /* A user has lacked space just before the last measurement. */
 	bool awaits_size; /* The repository's size has changed, and Kubo is being asked for it. */
 	bool size_is_old; /* The running request for the size began before the size changed. */
 	/* The earliest monotonic time of the next periodic request for the repository's size. */
@@ -93,9 +91,6 @@ void repo_space_await_size(struct tracker *tracker);
 
 /* Returns whether pins have to wait until Kubo has reported the size of its repository. */
 bool repo_space_is_unknown(const struct tracker *tracker);
-
-/* Returns whether Kubo is collecting garbage, whoever has started the collection. */
-bool repo_space_is_collecting(const struct tracker *tracker);
 
 /* Records that Kubo has unpinned something, so that a garbage collection can free space. */
 void repo_space_note_unpinned(struct tracker *tracker);

@@ -20,13 +20,13 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 
 	pthread_mutex_lock(&tracker->lock); /* tracker_room_pass changes the state on any thread. */
 	*ret = (struct tracker_room){
-		.is_guarded = space->state.guarded && !tracker_collections_wait(tracker),
+		.is_guarded = tracker->facts.is_guarded && !tracker_collections_wait(tracker),
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
 		.has_garbage =
 		    space->state.has_unpinned || space->state.has_restarted || space->awaits_size,
 		.is_postponed = space->gc.is_postponed,
 		.is_retrying = space->is_retry_due || tracker->reconciler.current,
-		.is_collecting = repo_space_is_collecting(tracker),
+		.is_collecting = facts_kubo_is_collecting(tracker),
 		.n_collections = space->gc.n_ended,
 		.n_refusals = space->n_refusals,
 	};
@@ -74,7 +74,7 @@ static bool want_room(struct tracker *tracker, const struct room *room, int64_t 
 	pthread_mutex_lock(&tracker->lock);
 	may_get_room =
 	    tracker->monitor.known.up &&
-	    (space->is_collecting || expects_room ||
+	    (space->awaits_collected_size || expects_room ||
 	     space->state.collected_ms != room->collected_ms ||
 	     /* The size of the repository is not up to date yet. */
 	     clock_now_ns() - tracker->monitor.known.repo_ns > ROOM_ASKED_MS * NS_PER_MS ||
@@ -96,7 +96,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	pthread_mutex_lock(&tracker->lock);
 	tracker->monitor.known.passing += fetched;
 	/* Kubo's size may not show the new garbage yet. */
-	tracker->space.state.has_unpinned |= fetched > 0 && tracker->space.state.guarded;
+	tracker->space.state.has_unpinned |= fetched > 0 && tracker->facts.is_guarded;
 	pthread_mutex_unlock(&tracker->lock);
 	if (!tracker_room_measure(tracker, &room))
 		return 0;
@@ -135,7 +135,7 @@ void tracker_room_restore(struct tracker *tracker, uint64_t bytes)
 bool tracker_room_folder(struct tracker *tracker, struct path *ret)
 {
 	pthread_mutex_lock(&tracker->lock);
-	*ret = tracker->space.blocks;
+	*ret = tracker->facts.blocks;
 	pthread_mutex_unlock(&tracker->lock);
 	return ret->s[0] != '\0';
 }
@@ -194,13 +194,14 @@ void tracker_note_gc_waiter(struct tracker *tracker)
 }
 
 /* Appends the keys, the end of their array, and the state. The caller has locked tracker.lock. */
-static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
+static int write_gc_outcome(const struct tracker *tracker, struct buf *out)
 {
+	const struct repo_gc *gc = &tracker->space.gc;
 	int r = buf_append(out, gc->keys.data, gc->keys.len);
 
 	if (r < 0)
 		return r;
-	if (gc->is_running)
+	if (tracker->facts.runs_collection)
 		return buf_str(out, "],\"running\":true");
 	if (!gc->error.code)
 		return buf_str(out, "]");
@@ -218,7 +219,7 @@ int tracker_gc_result(struct tracker *tracker, struct buf *out)
 	pthread_mutex_lock(&tracker->lock);
 	r = buf_printf(out, "{\"peer_map\":{\"%s\":{\"peer\":\"%s\",\"keys\":[", self, self);
 	if (r == 0)
-		r = write_gc_outcome(&tracker->space.gc, out);
+		r = write_gc_outcome(tracker, out);
 	pthread_mutex_unlock(&tracker->lock);
 	return r < 0 ? r : buf_str(out, "}}}\n");
 }

@@ -296,7 +296,7 @@ TEST_WITH(a_collection_goes_on_without_its_caller, fix_setup, fix_teardown)
 	fix_turn(f);
 	gorpc_fake_free(c); /* the caller has disconnected */
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, false);
-	fix_until(f, !f->cluster->tracker->space.gc.is_running);
+	fix_until(f, !f->cluster->tracker->facts.runs_collection);
 	c = fix_call(f, "Cluster", "RepoGCLocal", &nothing);
 	fix_finished(f, c);
 	gorpc_fake_free(c);

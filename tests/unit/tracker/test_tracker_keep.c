@@ -115,7 +115,7 @@ static void lose_pin(struct fix *f, unsigned i)
 static void collect(struct fix *f)
 {
 	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
-	while (f->t->space.gc.is_running)
+	while (f->t->facts.runs_collection)
 		fix_step(f);
 }
 
