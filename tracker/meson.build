@@ -1,7 +1,7 @@
 # The parts from the lowest to the highest. tracker.h describes them.
 tracker_lib = static_library('tracker',
   'core/runtime.c', 'core/due.c', 'core/facts.c', 'core/gates.c',
-  'core/pin_state.c', 'core/keep.c', 'core/ops.c', 'core/kubo_monitor.c', 'core/kubo_self.c',
+  'core/pin_state.c', 'core/keep.c', 'core/ops.c', 'core/claims.c', 'core/kubo_monitor.c', 'core/kubo_self.c',
   'core/partial.c', 'core/verified.c', 'core/results.c',
   'reconcile/lost_pins.c', 'reconcile/restore_pins.c', 'reconcile/reconcile.c', 'reconcile/partial_pin.c',
   'space/room.c', 'space/gc_record.c', 'space/repo_space.c', 'space/repo_gc.c', 'space/admission.c', 'space/room_requests.c',

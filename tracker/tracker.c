@@ -213,6 +213,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	runtime_init(tracker, on_work, admission_forget_miss, on_last_reference);
 	keep_init(tracker, info.next_serial);
 	ops_init(tracker);
+	claims_init(tracker);
 	results_init(tracker);
 	disk_check_init(tracker);
 	restore_pins_init(tracker);

@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 
 #include "ipfs/walk/subtrees.h"
+#include "tracker/core/claims.h"
 #include "tracker/core/due.h"
 #include "tracker/core/facts.h"
 #include "tracker/core/gates.h"
@@ -74,6 +75,7 @@ struct tracker {
 	struct tracker_facts facts;
 	struct tracker_keep keep;
 	struct tracker_ops ops;
+	struct list claims; /* struct claim */
 	struct kubo_monitor monitor;
 	struct tracker_partials partials;
 	struct tracker_results results;

@@ -48,17 +48,6 @@ static bool can_start(const struct tracker *tracker, enum lane lane)
 	       tracker->ops.n_uncommitted < UNCOMMITTED_MAX && !ops_lane_is_full(tracker, lane);
 }
 
-/* Returns whether a call for @cid is running. A cancelled call counts: Kubo may still
- * process it. */
-static bool has_running_call(struct tracker *tracker, const struct cid *cid)
-{
-	list_each_entry (struct op, op, &tracker->ops.running, link)
-		if (cid_equal(&op->cid, cid))
-			return true;
-	return restore_pins_has(tracker, cid) || partial_pin_has(&tracker->partial_pins, cid) ||
-	       recheck_is_pinning(tracker, cid);
-}
-
 /* ---- pins ---- */
 
 /* Produces the result of a pin that requires nothing of this peer's Kubo. */
@@ -206,7 +195,7 @@ static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn,
 	    backlogs_add(&tracker->queue.backlogs, txn, op->folder, serial, &tracker->pin))
 		turn = TURN_IN_BACKLOG;
 	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
-	else if (has_running_call(tracker, &op->cid) || admission_must_wait(op) ||
+	else if (claims_block(tracker, WORK_PIN_OR_UNPIN, &op->cid) || admission_must_wait(op) ||
 		 awaits_restoration(op, txn, &status) ||
 		 (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		turn = TURN_WAITS;
@@ -342,8 +331,7 @@ void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
 	op->is_declined = pin_state_is_declined(tracker, &tracker->pin, true);
 	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
 	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
-	if (restore_pins_has(tracker, &op->cid) ||
-	    partial_pin_has(&tracker->partial_pins, &op->cid) ||
+	if (claims_block(tracker, WORK_HANDOVER, &op->cid) ||
 	    (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		op_free(op);
 	else
@@ -460,7 +448,7 @@ static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 			return; /* Later entries wait too, and the next tick tries again. */
 		tracker->queue.unpin_after = row.sequence;
 		if (due && !(reasons & KEEP_TEMPORARY) && !ops_find(tracker, true, row.sequence) &&
-		    !has_running_call(tracker, &row.cid))
+		    !claims_block(tracker, WORK_PIN_OR_UNPIN, &row.cid))
 			start_unpin(tracker, txn, &row, reasons);
 	}
 }

@@ -105,7 +105,7 @@ static bool consider(struct tracker *tracker, const struct store_txn *txn, const
 		return true;
 	if (keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET)
 		return true;
-	if (recheck_must_wait(tracker, cid))
+	if (claims_block(tracker, WORK_HISTORY_RECHECK, cid))
 		return false;
 	recheck_prepare_history(tracker, txn, &repair->recheck, cid, &repair->place, place, 0);
 	if (repair->retries)

@@ -25,13 +25,7 @@ static bool is_stopped(const struct tracker *tracker)
 /* Returns whether something else works on @cid, and may rely on Kubo's pin of it. */
 static bool is_in_use(struct tracker *tracker, const struct cid *cid)
 {
-	list_each_entry (const struct op, op, &tracker->ops.all, item)
-		if (cid_equal(&op->cid, cid))
-			return true;
-	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
-		if (cid_equal(&recheck->cid, cid))
-			return true;
-	return restore_pins_has(tracker, cid) ||
+	return claims_block(tracker, WORK_PARTIAL_PIN, cid) ||
 	       keep_forbids_unpin(tracker, cid, KEEP_EXCEPT_FOR_FRAME);
 }
 
@@ -46,7 +40,14 @@ static bool may_frame(struct tracker *tracker, const struct store_txn *txn,
 
 static void begin_work(struct tracker *tracker)
 {
-	tracker->partial_pins.is_working = true;
+	struct tracker_partial_pins *partial_pins = &tracker->partial_pins;
+
+	partial_pins->is_working = true;
+	partial_pins->root_claim = (struct claim){ CLAIMANT_PARTIAL_PIN, &partial_pins->copy.cid };
+	partial_pins->frame_claim =
+	    (struct claim){ CLAIMANT_PARTIAL_PIN, &partial_pins->frame.cid };
+	claims_add(tracker, &partial_pins->root_claim);
+	claims_add(tracker, &partial_pins->frame_claim);
 	runtime_ref(tracker);
 }
 
@@ -62,6 +63,8 @@ static void end_work(struct tracker *tracker, int status, const struct err *e)
 	block_marks_deinit(&partial_pins->marks);
 	buf_deinit(&partial_pins->frame.bytes);
 	buf_deinit(&partial_pins->frame.ends);
+	claims_remove(&partial_pins->root_claim);
+	claims_remove(&partial_pins->frame_claim);
 	partial_pins->is_working = false;
 	partial_pins->call = NULL;
 	if (tracker->closing)

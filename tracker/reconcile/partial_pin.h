@@ -18,6 +18,7 @@
 #pragma once
 
 #include "ipfs/walk/kubo_partial_pin.h"
+#include "tracker/core/claims.h"
 #include "tracker/core/partial.h"
 #include "tracker/core/results.h"
 
@@ -50,6 +51,7 @@ struct tracker_partial_pins {
 
 	/* The work on one copy. */
 	bool is_working;
+	struct claim root_claim, frame_claim;
 	struct partial_copy copy;
 	bool is_kept;
 	bool may_change; /* The copy may get a new frame. */
@@ -71,11 +73,3 @@ void partial_pin_prepare_collection(struct tracker *tracker, enum partial_pin_ur
 
 /* Ends the running call, and a pass for a collection, soon. */
 void partial_pin_cancel(struct tracker *tracker);
-
-/* Returns whether a pass is working on @cid, as a copy or as its new frame. */
-static inline bool partial_pin_has(const struct tracker_partial_pins *partial_pins,
-				   const struct cid *cid)
-{
-	return partial_pins->is_working && (cid_equal(&partial_pins->copy.cid, cid) ||
-					    cid_equal(&partial_pins->frame.cid, cid));
-}

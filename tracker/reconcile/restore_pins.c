@@ -26,6 +26,7 @@ enum former_pin {
 struct restoration_case {
 	struct list link;
 	struct restoration *restoration;
+	struct claim claim;
 	struct cid cid;
 	struct cid pin; /* what Kubo should pin: @cid, or its frame */
 	unsigned reasons;
@@ -80,6 +81,7 @@ static void end_case(struct restoration_case *lost, int status, const struct err
 		note_error(restoration, status, &why);
 	}
 	list_del(&lost->link);
+	claims_remove(&lost->claim);
 	restoration->n_cases--;
 	free(lost);
 	advance(restoration);
@@ -266,6 +268,8 @@ static int begin_case(struct restoration *restoration, const struct restoration_
 		return r;
 	}
 	list_add_tail(&restoration->cases, &lost->link);
+	lost->claim = (struct claim){ CLAIMANT_RESTORATION, &lost->cid };
+	claims_add(restoration->tracker, &lost->claim);
 	restoration->n_cases++;
 	return 0;
 }
@@ -389,8 +393,7 @@ static int consider(struct restoration *restoration, const struct store_txn *txn
 	else if (facts.is_partial && !copy.has_root)
 		facts.former = FORMER_PIN_POSSIBLE;
 	if (facts.former < needed || is_listed(restoration, &facts.pin) ||
-	    partial_pin_has(&restoration->tracker->partial_pins, cid) ||
-	    tracker_unpinning(restoration->tracker, cid))
+	    claims_block(restoration->tracker, WORK_RESTORATION, cid))
 		return 0;
 	return begin_case(restoration, &facts);
 }
@@ -538,13 +541,4 @@ void restore_pins_continue(struct tracker *tracker)
 {
 	list_each_entry_safe (struct restoration, restoration, &tracker->restorations.running, link)
 		advance(restoration);
-}
-
-bool restore_pins_has(const struct tracker *tracker, const struct cid *cid)
-{
-	list_each_entry (const struct restoration, restoration, &tracker->restorations.running,
-			 link)
-		if (has_case(restoration, cid))
-			return true;
-	return false;
 }

@@ -84,6 +84,3 @@ void restore_pins_cancel(struct restoration *restoration);
 /* Does the next piece of work of each restoration. Call it after runtime_schedule, and once more
  * when the tracker has begun to close. */
 void restore_pins_continue(struct tracker *tracker);
-
-/* Returns whether a restoration is working on @cid. */
-bool restore_pins_has(const struct tracker *tracker, const struct cid *cid);

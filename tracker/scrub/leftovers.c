@@ -91,7 +91,7 @@ static void check_next(struct tracker *tracker, const struct store_txn *txn)
 
 	if (cid_parse(text, strlen(text), &cid, NULL) < 0 || !is_leftover(tracker, txn, &cid)) {
 		runtime_schedule_in(tracker, 1);
-	} else if (recheck_must_wait(tracker, &cid)) {
+	} else if (claims_block(tracker, WORK_HISTORY_RECHECK, &cid)) {
 		return;
 	} else {
 		recheck_prepare_leftover(tracker, txn, &leftovers->recheck, &cid);

@@ -153,6 +153,7 @@ static void end_recheck(struct recheck *recheck, enum recheck_result result)
 	struct tracker *tracker = recheck->check.tracker;
 
 	list_del(&recheck->link);
+	claims_remove(&recheck->claim);
 	copy_check_deinit(&recheck->check);
 	recheck->is_running = false;
 	recheck->done(recheck, result);
@@ -403,27 +404,12 @@ void recheck_prepare_leftover(struct tracker *tracker, const struct store_txn *t
 	recheck->check.base.since_ns = clock_now_ns(); /* Any subtree may have the new hole. */
 }
 
-bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid)
-{
-	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
-		if (cid_equal(&recheck->cid, cid))
-			return true;
-	return partial_pin_has(&tracker->partial_pins, cid) || restore_pins_has(tracker, cid);
-}
-
-bool recheck_is_pinning(const struct tracker *tracker, const struct cid *cid)
-{
-	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link)
-		if (recheck->check.is_framed && recheck->check.lock_call &&
-		    cid_equal(&recheck->cid, cid))
-			return true;
-	return false;
-}
-
 void recheck_start(struct tracker *tracker, struct recheck *recheck)
 {
 	recheck->is_running = true;
 	list_add_tail(&tracker->rechecks.running, &recheck->link);
+	recheck->claim = (struct claim){ CLAIMANT_RECHECK, &recheck->cid, &recheck->check };
+	claims_add(tracker, &recheck->claim);
 	runtime_ref(tracker);
 	copy_check_start(tracker, &recheck->check);
 }
@@ -516,7 +502,7 @@ static int start_request(struct tracker *tracker)
 	if (r < 0)
 		return r;
 	r = judge_copy(tracker, txn, &request->cid, request->since_ns);
-	if (r == 0 && partial_pin_has(&tracker->partial_pins, &request->cid))
+	if (r == 0 && claims_block(tracker, WORK_REQUESTED_RECHECK, &request->cid))
 		r = -EAGAIN;
 	if (r == 0)
 		recheck_prepare(tracker, txn, &tracker->rechecks.requested, &tracker->pin,

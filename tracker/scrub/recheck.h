@@ -12,6 +12,7 @@
  */
 #pragma once
 
+#include "tracker/core/claims.h"
 #include "tracker/core/keep.h"
 #include "tracker/scrub/copy_check.h"
 
@@ -40,6 +41,7 @@ struct recheck {
 
 	/* private */
 	struct list link; /* in tracker_rechecks.running */
+	struct claim claim;
 	bool is_version, is_leftover;
 	struct check_record record; /* at the start */
 	unsigned fetching_s;        /* for how long it has been fetching without a break */
@@ -75,12 +77,6 @@ void recheck_prepare_history(struct tracker *tracker, const struct store_txn *tx
 /* Prepares a survey of the leftover @cid (leftovers.h). */
 void recheck_prepare_leftover(struct tracker *tracker, const struct store_txn *txn,
 			      struct recheck *recheck, const struct cid *cid);
-
-/* Returns whether the check of the version @cid of the history has to wait for other work on it. */
-bool recheck_must_wait(const struct tracker *tracker, const struct cid *cid);
-
-/* Returns whether a check may be pinning the root @cid. */
-bool recheck_is_pinning(const struct tracker *tracker, const struct cid *cid);
 
 /* Starts a prepared check. */
 void recheck_start(struct tracker *tracker, struct recheck *recheck);

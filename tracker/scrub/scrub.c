@@ -283,6 +283,8 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 		return SEARCH_WAITS;
 	if (status.status != STATUS_PINNED && !pin_state_is_handover(&status))
 		return SEARCH_GOES_ON;
+	if (claims_block(tracker, WORK_SCRUB_OF_PIN, &pin->cid))
+		return SEARCH_WAITS;
 	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
 	return SEARCH_FOUND;
 }
@@ -300,7 +302,7 @@ static enum search consider_version(struct tracker *tracker, const struct store_
 	/* A user may have cleaned up Kubo after a reset, which leaves records, but no unpins. */
 	if (list == KEEP_LIST_RECORDS && record.is_gone && !records_of_cid(txn, cid).is_postponed)
 		return SEARCH_GOES_ON;
-	if (recheck_must_wait(tracker, cid))
+	if (claims_block(tracker, WORK_HISTORY_RECHECK, cid))
 		return SEARCH_WAITS;
 	recheck_prepare_history(tracker, txn, &scrub->recheck, cid, &scrub->place, &scrub->passed,
 				scrub->state.began_ns);
