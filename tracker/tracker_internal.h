@@ -1,9 +1,10 @@
 /*
  * The layout of a tracker, private to tracker/ and its tests.
  *
- * Each embedded struct, or part, belongs to the module whose header declares its type. For example,
- * only reconcile.c changes @reconciler. tracker.h lists the modules from the lowest to the highest,
- * and a higher module may read the part of a lower one.
+ * Each embedded struct belongs to the module whose header declares its type. For example, only
+ * reconcile.c changes @reconciler. Every part may read the structs of core/, but changes them only
+ * through their functions. All other structs are private to their part. tests/lint/fields.sh takes
+ * the owners from the headings below, and checks that.
  *
  * Only the loop's thread uses the fields, except where noted.
  */
@@ -60,16 +61,8 @@ struct tracker {
 	struct pin pin;
 	/* What the checks have verified. A part that sees a pin break ends its covers. */
 	struct subtrees subtrees;
-	/* The bytes that all checks have hashed. Any thread may read it. */
-	_Atomic uint64_t checked_bytes;
-	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
-	 * @lock protects them. */
-	struct tracker_awaited {
-		struct cid cids[TRACKER_AWAITED_MAX];
-		size_t n;
-		int64_t since_ms, until_ms;
-	} awaited;
 
+	/* ---- core/ ---- */
 	struct tracker_runtime runtime;
 	struct tracker_due due;
 	struct tracker_facts facts;
@@ -79,21 +72,29 @@ struct tracker {
 	struct kubo_monitor monitor;
 	struct tracker_partials partials;
 	struct tracker_results results;
+
+	/* ---- reconcile/ ---- */
 	struct lost_pins lost_pins;
 	struct tracker_restorations restorations;
 	struct tracker_reconciler reconciler;
 	struct tracker_partial_pins partial_pins;
+
+	/* ---- space/ ---- */
 	struct repo_space space;
+
+	/* ---- scrub/ ---- */
 	struct tracker_rechecks rechecks;
 	struct scrub scrub;
+	struct tracker_leftovers leftovers;
+	struct disk_check disk_check;
+
+	/* ---- queue/ ---- */
 	struct tracker_sources sources;
 	struct tracker_queue queue;
-	struct tracker_leftovers leftovers;
 	struct tracker_repair repair;
-	struct disk_check disk_check;
 	struct command_watch watch;
 
-	/* The remaining fields belong to tracker.c. */
+	/* ---- tracker.c ---- */
 	struct pace_timer tick; /* Calls tracker_tick. */
 	/* Requests a round every pin_recover_interval. A round compares the whole pinset with the
 	 * pins that Kubo has. */

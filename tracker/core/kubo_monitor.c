@@ -44,6 +44,18 @@ void kubo_monitor_set_beyond_disk(struct tracker *tracker, uint64_t bytes)
 	pthread_mutex_unlock(&tracker->lock);
 }
 
+void kubo_monitor_set_passing(struct tracker *tracker, uint64_t bytes)
+{
+	tracker->monitor.known.passing = bytes;
+}
+
+void kubo_monitor_set_restoring(struct tracker *tracker, uint64_t bytes)
+{
+	pthread_mutex_lock(&tracker->lock);
+	tracker->monitor.known.restoring = bytes;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
 static void note_id(struct tracker *tracker, const struct kubo_id *id)
 {
 	struct kubo_monitor *monitor = &tracker->monitor;

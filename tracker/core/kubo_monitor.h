@@ -115,3 +115,9 @@ void kubo_monitor_set_compared(struct tracker *tracker);
 /* Sets tracker_kubo.beyond_disk: the part of the repository's size limit, in bytes, that pins
  * cannot use because the disk fills up first. */
 void kubo_monitor_set_beyond_disk(struct tracker *tracker, uint64_t bytes);
+
+/* Sets tracker_kubo.passing. The caller has locked tracker.lock, and may be on any thread. */
+void kubo_monitor_set_passing(struct tracker *tracker, uint64_t bytes);
+
+/* Sets tracker_kubo.restoring. Any thread may call it. */
+void kubo_monitor_set_restoring(struct tracker *tracker, uint64_t bytes);

@@ -536,7 +536,7 @@ void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid)
 
 void tracker_note_awaited(struct tracker *tracker, const struct cid *cids, size_t n)
 {
-	struct tracker_awaited *awaited = &tracker->awaited;
+	struct tracker_awaited *awaited = &tracker->ops.awaited;
 	const int64_t now = clock_mono_ms();
 
 	pthread_mutex_lock(&tracker->lock);
@@ -563,9 +563,9 @@ size_t tracker_stalled_pins(struct tracker *tracker, int64_t ms, size_t skip, st
 			cid_copy(&ret[n++], &op->cid);
 	}
 	pthread_mutex_lock(&tracker->lock);
-	if (now < tracker->awaited.until_ms && now - tracker->awaited.since_ms >= ms)
-		for (size_t i = skip; i < tracker->awaited.n && n < max; i++)
-			cid_copy(&ret[n++], &tracker->awaited.cids[i]);
+	if (now < tracker->ops.awaited.until_ms && now - tracker->ops.awaited.since_ms >= ms)
+		for (size_t i = skip; i < tracker->ops.awaited.n && n < max; i++)
+			cid_copy(&ret[n++], &tracker->ops.awaited.cids[i]);
 	pthread_mutex_unlock(&tracker->lock);
 	return n;
 }

@@ -244,6 +244,14 @@ struct tracker_ops {
 	unsigned slots;    /* The current number of slots in each lane. */
 	int64_t usual_ms;  /* The moving average of the duration of a pin/ls call. */
 	int64_t halved_ms; /* The monotonic time at which @slots was last halved. */
+
+	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
+	 * tracker.lock protects them. */
+	struct tracker_awaited {
+		struct cid cids[TRACKER_AWAITED_MAX];
+		size_t n;
+		int64_t since_ms, until_ms;
+	} awaited;
 };
 
 /* Initializes the empty lists, and gives each lane concurrent_pins slots. */

@@ -91,7 +91,7 @@ static void check_unpinned(struct tracker *tracker)
 		    status_get(txn, row.serial, &status) < 0)
 			continue;
 		if (ops_find(tracker, false, row.serial) ||
-		    (tracker->reconciler.current && status.status != STATUS_PINNED &&
+		    (reconcile_is_running(tracker) && status.status != STATUS_PINNED &&
 		     status.status != STATUS_REMOTE))
 			cid_copy(&watch->unpinned[watch->n_unpinned++], &watch->unpinned[i]);
 		else if (status.status == STATUS_PINNED)

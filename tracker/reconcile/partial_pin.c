@@ -534,3 +534,8 @@ void partial_pin_cancel(struct tracker *tracker)
 		kubo_cancel(partial_pins->call);
 	runtime_schedule(tracker);
 }
+
+bool partial_pin_was_complete(const struct tracker *tracker)
+{
+	return tracker->partial_pins.is_complete;
+}

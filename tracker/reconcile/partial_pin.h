@@ -73,3 +73,6 @@ void partial_pin_prepare_collection(struct tracker *tracker, enum partial_pin_ur
 
 /* Ends the running call, and a pass for a collection, soon. */
 void partial_pin_cancel(struct tracker *tracker);
+
+/* Returns whether the last pass has left no copy that needs a frame. */
+bool partial_pin_was_complete(const struct tracker *tracker);

@@ -12,10 +12,9 @@
  *      check (verified.h) stay queued.
  *   4. A restoration (restore_pins.h) restores the lost pins of all that is kept. Pinned CIDs that
  *      pin/ls did not list in their mode become unexpectedly_unpinned, and get an attempt. So do
- *      handover
- * copies (pin_state.h).
+ *      handover copies (pin_state.h).
  *   5. Once after a start: older releases stored handover copies of pins without allocations like
- * other remote pins, so these are searched.
+ *      other remote pins, so these are searched.
  *
  * Listed CIDs are stored in a Bloom filter of 2 MiB, since a table would grow with the pinset. A
  * CID that is not in the filter is certainly missing in Kubo, unless its state changed during the
@@ -63,7 +62,7 @@ enum step {
 	STEP_CLASSIFY,          /* Makes queued pins remote or sharded. */
 	STEP_LS_RECURSIVE,      /* Lists Kubo's recursive pins. */
 	STEP_LS_DIRECT,         /* Lists Kubo's direct pins. */
-	STEP_RESCUE,            /* Restores the pins that Kubo has lost. */
+	STEP_RESTORE,           /* Restores the pins that Kubo has lost. */
 	STEP_COMPARE,           /* Finds pinned pins that Kubo has not listed. */
 	STEP_COMPARE_HANDOVERS, /* Finds handover copies that Kubo has not listed. */
 	STEP_OLD_HANDOVERS,     /* Converts the handover copies of older releases. */
@@ -622,13 +621,13 @@ static void advance(struct round *round)
 		go_to(round, STEP_END);
 	if (round->step == STEP_OLD_HANDOVERS && round->tracker->reconciler.old_handovers_found)
 		go_to(round, STEP_END);
-	if (round->step == STEP_RESCUE && round->n_pages > 0)
+	if (round->step == STEP_RESTORE && round->n_pages > 0)
 		return; /* the last page calls this function again */
 	if (round->step == STEP_END && round->n_pages == 0) {
 		finish(round);
 	} else if (round->step == STEP_LS_RECURSIVE || round->step == STEP_LS_DIRECT) {
 		start_ls(round);
-	} else if (round->step == STEP_RESCUE) {
+	} else if (round->step == STEP_RESTORE) {
 		round->busy = true;
 		restore_pins_start(round->tracker, &round->restoration, RESTORATION_IN_ROUND,
 				   round->seen, on_restored);
@@ -796,4 +795,17 @@ void reconcile_stop(struct tracker *tracker)
 void reconcile_deinit(struct tracker *tracker)
 {
 	bloom_free(tracker->reconciler.present);
+}
+
+bool reconcile_is_running(const struct tracker *tracker)
+{
+	return tracker->reconciler.current != NULL;
+}
+
+bool reconcile_has_rested(const struct tracker *tracker, int64_t least_ms, int64_t factor)
+{
+	const struct tracker_reconciler *reconciler = &tracker->reconciler;
+
+	return !reconciler->current &&
+	       clock_mono_ms() >= reconciler->ended_ms + least_ms + factor * reconciler->took_ms;
 }

@@ -91,3 +91,10 @@ void reconcile_note_pinned(struct tracker *tracker, enum want want, const struct
  * other pins then start without the list, and the tracker asks Kubo about each of them.
  */
 bool reconcile_has_surveyed(const struct tracker *tracker);
+
+/* Returns whether a round is running. */
+bool reconcile_is_running(const struct tracker *tracker);
+
+/* Returns whether no round is running, and the last one has been over for @least_ms plus @factor
+ * times its duration. */
+bool reconcile_has_rested(const struct tracker *tracker, int64_t least_ms, int64_t factor);

@@ -202,7 +202,7 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	if (result->has_used_entries && result->hashed_ns < check->checked.ns &&
 	    check->checked.ns <= clock_now_ns())
 		check->checked.ns = result->hashed_ns;
-	atomic_fetch_add(&check->tracker->checked_bytes, result->bytes);
+	atomic_fetch_add(&check->tracker->scrub.checked_bytes, result->bytes);
 	kubo_walk_result_deinit(&check->result);
 	check->result = *result;
 	*result = (struct kubo_walk_result){ .bytes = 0 };

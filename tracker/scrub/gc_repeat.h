@@ -5,7 +5,7 @@
  * when they have ended. A repetition is an automatic collection: it waits for the same things, and
  * never runs in a repository that pinfs has not created, whose owner may have unpinned content.
  *
- * The module runs on the loop's thread, and its state is in struct repo_gc.
+ * The module runs on the loop's thread. repo_gc.h counts the repetitions, and spaces them.
  */
 #pragma once
 

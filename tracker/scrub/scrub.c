@@ -88,7 +88,7 @@ void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret)
 		.n_damaged = state.n_damaged,
 		.n_unhashed = state.n_unhashed,
 		.n_unchecked = state.n_unchecked,
-		.total_bytes = atomic_load(&tracker->checked_bytes),
+		.total_bytes = atomic_load(&tracker->scrub.checked_bytes),
 	};
 	if (state.n_unchecked > 0)
 		err_set(&ret->failure, -EIO, "%s", state.failure);

@@ -42,6 +42,8 @@ struct scrub {
 	/* Other threads read the next two fields under tracker.lock. */
 	struct scrub_record state;
 	uint64_t pin_bytes; /* What the running check has read. */
+	/* The bytes that all checks have hashed. Any thread may read it. */
+	_Atomic uint64_t checked_bytes;
 
 	/* While tracker_facts.scrub_is_backdating is set, no check starts, and the records from
 	 * here on are left. */

@@ -16,6 +16,8 @@
 #define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
 #define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
 #define GIVE_WAY_MS 3000 /* An early collection that is shorter may finish although pins wait. */
+#define REPEATS_MAX 3    /* A hole may be in the pin of another program. */
+#define REPEAT_PAUSE_MS 30000 /* It doubles with each repetition. */
 /* Kubo's words for a pinned block that a collection cannot read. Source: Kubo, gc/gc.go. */
 #define KUBO_GC_HOLE "could not retrieve links for"
 
@@ -346,7 +348,7 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 
 static void on_framed(struct tracker *tracker, int status, const struct err *e)
 {
-	tracker->space.gc.knows_all_holes = tracker->partial_pins.is_complete;
+	tracker->space.gc.knows_all_holes = partial_pin_was_complete(tracker);
 	tracker->space.gc.has_met_hole = status < 0 && status != -ECANCELED;
 	on_protected(tracker, status, e);
 }
@@ -471,11 +473,28 @@ static int start_automatic(struct tracker *tracker, bool is_early)
 	return r;
 }
 
+bool repo_gc_wants_repeat(const struct tracker *tracker)
+{
+	const struct repo_gc *gc = &tracker->space.gc;
+	const int64_t now_ms = clock_mono_ms();
+
+	return tracker->facts.is_guarded && gc->has_met_hole && gc->n_repeats < REPEATS_MAX &&
+	       now_ms >= tracker->space.state.collected_ms + (REPEAT_PAUSE_MS << gc->n_repeats);
+}
+
 int repo_gc_repeat(struct tracker *tracker)
 {
-	if (tracker->facts.runs_collection)
+	struct repo_gc *gc = &tracker->space.gc;
+	const unsigned n_repeats = gc->n_repeats;
+	int r;
+
+	if (atomic_load(&gc->n_delays) > 0 || tracker_collections_wait(tracker) ||
+	    tracker_holes_delay_gc(tracker) || tracker->facts.runs_collection)
 		return -EBUSY;
-	return start_automatic(tracker, tracker->space.gc.is_early);
+	r = start_automatic(tracker, gc->is_early);
+	if (r == 0)
+		gc->n_repeats = n_repeats + 1;
+	return r;
 }
 
 /* Returns whether a collection would delete blocks that are about to be pinned. It waits for an

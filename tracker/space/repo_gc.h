@@ -80,7 +80,12 @@ void repo_gc_stop(struct tracker *tracker);
 /* Frees the result of the last garbage collection. */
 void repo_gc_deinit(struct tracker *tracker);
 
-/* Starts an automatic collection, which is early if the last one was. Returns 0 or -errno. */
+/* Returns whether a hole has stopped the last collection, and its repetition (scrub/gc_repeat.h) is
+ * due. */
+bool repo_gc_wants_repeat(const struct tracker *tracker);
+
+/* Repeats the last collection as an automatic one, which is early if that one was. Returns 0,
+ * -EBUSY if a collection is running or automatic ones have to wait, or another -errno. */
 int repo_gc_repeat(struct tracker *tracker);
 
 /* Reports a garbage collection that delays pins, or has failed. Any thread may call it. */

@@ -113,16 +113,16 @@ static void note_usable(struct tracker *tracker)
  * has locked tracker.lock. */
 static void forget_collected(struct tracker *tracker)
 {
-	struct tracker_kubo *known = &tracker->monitor.known;
+	const struct tracker_kubo *known = &tracker->monitor.known;
 	const struct repo_space *space = &tracker->space;
 	const uint64_t before = space->state.repo_size;
 	const uint64_t lost = before > known->repo.repo_size ? before - known->repo.repo_size : 0;
 
-	known->passing -= lost < known->passing ? lost : known->passing;
+	kubo_monitor_set_passing(tracker, lost < known->passing ? known->passing - lost : 0);
 	/* The growth during a collection hides a part of the loss. */
 	if (space->awaits_collected_size && !tracker->facts.runs_collection &&
 	    !space->state.has_unpinned)
-		known->passing = 0;
+		kubo_monitor_set_passing(tracker, 0);
 }
 
 bool repo_space_note_size(struct tracker *tracker)

@@ -25,7 +25,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 		.has_garbage =
 		    space->state.has_unpinned || space->state.has_restarted || space->awaits_size,
 		.is_postponed = space->gc.is_postponed,
-		.is_retrying = space->is_retry_due || tracker->reconciler.current,
+		.is_retrying = space->is_retry_due || reconcile_is_running(tracker),
 		.is_collecting = facts_kubo_is_collecting(tracker),
 		.n_collections = space->gc.n_ended,
 		.n_refusals = space->n_refusals,
@@ -94,7 +94,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	struct room room;
 
 	pthread_mutex_lock(&tracker->lock);
-	tracker->monitor.known.passing += fetched;
+	kubo_monitor_set_passing(tracker, tracker->monitor.known.passing + fetched);
 	/* Kubo's size may not show the new garbage yet. */
 	tracker->space.state.has_unpinned |= fetched > 0 && tracker->facts.is_guarded;
 	pthread_mutex_unlock(&tracker->lock);
@@ -126,9 +126,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 
 void tracker_room_restore(struct tracker *tracker, uint64_t bytes)
 {
-	pthread_mutex_lock(&tracker->lock);
-	tracker->monitor.known.restoring = bytes;
-	pthread_mutex_unlock(&tracker->lock);
+	kubo_monitor_set_restoring(tracker, bytes);
 	note_request(&tracker->space);
 }
 
