@@ -36,6 +36,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tracker/reconcile/round.h"
 #include "tracker/tracker_internal.h"
 #include "types/bloom.h"
 #include "util/clock.h"
@@ -43,62 +44,11 @@
 #define LOG_AREA "tracker"
 #include "util/log.h"
 
-#define PAGES_BYTES                                                                                \
-	((size_t)32 << 20) /* The memory for waiting pages; further ones are dropped.              \
-			    */
-#define SCAN_ROWS 2000     /* The number of rows that one batch reads. */
+/* The memory for waiting pages; further ones are dropped. */
+#define PAGES_BYTES ((size_t)32 << 20)
 /* A deferred round waits for this multiple of the last round's duration, or for the minimum. */
 #define DEFER_FACTOR 50
 #define DEFER_MIN_MS 10000
-#define NEEDS_WRITE (-EAGAIN) /* The result of a batch that only reads, and has found work. */
-
-/* The steps of a round, in their order. */
-enum step {
-	STEP_ERRORS,            /* Retries failed pins. */
-	STEP_MISSING,           /* Queues pins that Kubo has lost. */
-	STEP_UNPINS,            /* Retries failed unpins. */
-	STEP_UNWANTED,          /* Queues pinned pins that this peer is not to hold. */
-	STEP_WANTED,            /* Queues remote pins that this peer is to hold. */
-	STEP_CLASSIFY,          /* Makes queued pins remote or sharded. */
-	STEP_LS_RECURSIVE,      /* Lists Kubo's recursive pins. */
-	STEP_LS_DIRECT,         /* Lists Kubo's direct pins. */
-	STEP_RESTORE,           /* Restores the pins that Kubo has lost. */
-	STEP_COMPARE,           /* Finds pinned pins that Kubo has not listed. */
-	STEP_COMPARE_HANDOVERS, /* Finds handover copies that Kubo has not listed. */
-	STEP_OLD_HANDOVERS,     /* Converts the handover copies of older releases. */
-	STEP_END
-};
-
-struct round {
-	struct tracker *tracker;
-	enum step step;
-	int64_t began_ns, began_ms; /* The start, as Unix time and as monotonic time. */
-	uint64_t epoch;             /* The epoch in which the round began. */
-	struct bloom *seen;         /* The CIDs that pin/ls has listed. */
-	struct page *page;          /* The page that is being filled, or NULL. */
-	unsigned n_pages;           /* The pages that the writer has not processed yet. */
-	size_t bytes;               /* The memory that those pages use. */
-	int64_t ls_ns;              /* The Unix time at which the last pin/ls began. */
-	bool dropped;               /* Listed CIDs were dropped for lack of memory. */
-	bool failed;                /* A pin/ls, or the batch of a page, has failed. */
-	bool listed;                /* Both pin/ls calls were complete. */
-	bool busy;       /* The batch of a step, a pin/ls or the restoration is running. */
-	bool restart;    /* A new epoch began before pin/ls, so the round begins again. */
-	bool retries;    /* Failed pins and unpins are retried before they are due. */
-	bool adapts;     /* The round includes STEP_UNWANTED or STEP_WANTED. */
-	bool only_reads; /* The batches of steps get a read transaction. */
-	struct kubo_call *call;
-	struct restoration restoration;
-	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
-	struct tracker_recovery *recovery;
-
-	/* One batch runs at a time. It has a cursor in a list, and the pins that it changed. */
-	struct store_batch batch;
-	struct pin pin;            /* A scratch buffer for the writer's thread. */
-	struct status_place place; /* Unpins and handover copies use only the serial. */
-	uint64_t changed[TRACKER_PAGE];
-	unsigned n_changed;
-};
 
 /* A batch of CIDs that pin/ls has listed. */
 struct page {
@@ -143,190 +93,9 @@ bool reconcile_has_surveyed(const struct tracker *tracker)
 
 /* ---- batches over lists ---- */
 
-static int retry_one(struct store_txn *txn, struct round *round, uint64_t serial)
-{
-	int r;
-
-	if (round->only_reads)
-		return NEEDS_WRITE;
-	r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, false)
-			    : pin_state_retry(txn, round->tracker, serial);
-	/* without a request, pins in error keep their state until the attempt ends */
-	if (r == 0 && (round->recovery || round->step == STEP_MISSING))
-		round->changed[round->n_changed++] = serial;
-	return r;
-}
-
-/* Queues a pinned pin that is not wanted here, or a remote one that is, or whose status hides a
- * copy. */
-static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial)
-{
-	struct pin_row row;
-	enum want want;
-	int r = pinset_row(txn, serial, &row);
-
-	if (r < 0)
-		return r;
-	want = pin_state_want(round->tracker, &row, &round->pin);
-	if (round->step == STEP_WANTED
-		? !want_is_here(want) && !pin_state_hides_copy(round->tracker, txn, &row)
-		: want != WANT_REMOTE)
-		return 0;
-	if (round->only_reads)
-		return NEEDS_WRITE;
-	round->changed[round->n_changed++] = serial;
-	return pin_state_requeue(txn, round->tracker, serial, false);
-}
-
-static int classify_one(struct store_txn *txn, struct round *round, uint64_t serial)
-{
-	struct status_row old;
-	struct pin_row row;
-	struct cid cid;
-	enum want want;
-	int r = pin_state_read(txn, serial, &row, &old);
-
-	if (r < 0)
-		return r;
-	want = pin_state_want(round->tracker, &row, &round->pin);
-	if (old.status != STATUS_PIN_QUEUED || want == WANT_NOTHING || want_is_here(want))
-		return 0;
-	if (round->only_reads)
-		return NEEDS_WRITE;
-	r = cid_from_bytes(row.cid, row.cid_len, &cid, NULL);
-	if (r == 0)
-		r = pin_state_set_elsewhere(txn, round->tracker, serial, &cid, want, &old);
-	if (r < 0)
-		return r;
-	round->changed[round->n_changed++] = serial;
-	return 0;
-}
-
-/* Returns whether the status is newer than Kubo's answer from @said_ns. A time in the future comes
- * from a wrong clock, and does not count. */
-static bool is_newer(const struct status_row *status, int64_t said_ns)
-{
-	return status->since_ns > said_ns && status->since_ns <= clock_now_ns();
-}
-
-/* Checks that pin/ls has listed a pinned pin or a handover copy. */
-static int compare_one(struct store_txn *txn, struct round *round, uint64_t serial)
-{
-	struct status_row old;
-	bool is_handover = round->step == STEP_COMPARE_HANDOVERS;
-	struct pin_row row;
-	enum want want;
-	int r = pin_state_read(txn, serial, &row, &old);
-
-	if (r < 0)
-		return r;
-	if (is_handover)
-		want = pin_state_is_direct(&row, &round->pin) ? WANT_DIRECT : WANT_RECURSIVE;
-	else
-		want = pin_state_want(round->tracker, &row, &round->pin);
-	if (!want_is_here(want) || is_newer(&old, round->began_ns) ||
-	    bloom_has(round->seen, (uint8_t)want, row.cid, row.cid_len))
-		return 0;
-	if (round->only_reads)
-		return NEEDS_WRITE;
-	r = pin_state_mark_lost(txn, serial);
-	if (r == 1)
-		round->changed[round->n_changed++] = serial;
-	return r < 0 ? r : 0;
-}
-
-static int find_old_handover(struct store_txn *txn, struct round *round, uint64_t serial)
-{
-	if (round->place.handover != HANDOVER_NONE)
-		return 0;
-	return round->only_reads ? NEEDS_WRITE : pin_state_mark_unchecked(txn, serial);
-}
-
-static int next_unpin(struct store_txn *txn, struct round *round)
-{
-	struct unpin_row row;
-	bool refused = tracker_unpin_refusal(round->tracker);
-	int r = round->retries || refused ? unpin_next(txn, round->place.serial, &row) : -ENOENT;
-
-	if (r < 0)
-		return r;
-	round->place.serial = row.sequence;
-	if (!refused) {
-		if (row.attempts == 0 || row.due_ns <= clock_now_ns())
-			return 0;
-		row.due_ns = clock_now_ns();
-		return round->only_reads ? NEEDS_WRITE : unpin_put(txn, &row);
-	}
-	/* With unpin_disable no other code processes the list of unpins. */
-	if (!(keep_stored_reasons(round->tracker, txn, &row.cid) & KEEP_ALLOCATED))
-		return 0;
-	return round->only_reads ? NEEDS_WRITE : unpin_del(txn, row.sequence);
-}
-
-/* Processes the next row of the step's list. Returns -ENOENT at the end of the list. */
-static int next_row(struct store_txn *txn, struct round *round)
-{
-	static const struct {
-		enum status list;
-		int (*one)(struct store_txn *txn, struct round *round, uint64_t serial);
-	} steps[STEP_END] = {
-		[STEP_ERRORS] = { STATUS_PIN_ERROR, retry_one },
-		[STEP_MISSING] = { STATUS_UNEXPECTEDLY_UNPINNED, retry_one },
-		[STEP_UNWANTED] = { STATUS_PINNED, adapt_one },
-		[STEP_WANTED] = { STATUS_REMOTE, adapt_one },
-		[STEP_CLASSIFY] = { STATUS_PIN_QUEUED, classify_one },
-		[STEP_COMPARE] = { STATUS_PINNED, compare_one },
-		[STEP_COMPARE_HANDOVERS] = { STATUS_REMOTE, compare_one },
-		[STEP_OLD_HANDOVERS] = { STATUS_REMOTE, find_old_handover },
-	};
-	int r;
-
-	if (round->step == STEP_UNPINS)
-		return next_unpin(txn, round);
-	r = round->step == STEP_COMPARE_HANDOVERS
-		? tracker_next_handover(txn, round->place.serial, &round->place.serial)
-		: status_next(txn, steps[round->step].list, &round->place);
-	if (r < 0)
-		return r;
-	r = steps[round->step].one(txn, round, round->place.serial);
-	return r == -ENOENT ? 0 : r;
-}
-
-/* Returns 1 if the step needs another batch, 0 if it is complete, or -errno. */
-static int run_step(struct store_txn *txn, struct store_batch *batch)
-{
-	struct round *round = container_of(batch, struct round, batch);
-	int r = 0;
-
-	round->n_changed = 0;
-	for (int i = 0; r == 0 && i < SCAN_ROWS && round->n_changed < TRACKER_PAGE; i++)
-		r = next_row(txn, round);
-	if (r == -ENOENT)
-		return 0;
-	return r < 0 ? r : 1;
-}
-
-/* Runs the batch as a job with a read transaction. If that fails, the cursor stays. */
-static int read_step(struct store_txn *none, struct store_batch *batch)
-{
-	struct round *round = container_of(batch, struct round, batch);
-	const struct status_place before = round->place;
-	struct store_txn *txn;
-	int r = store_read(round->tracker->opt.store, &txn);
-
-	if (r < 0)
-		return r;
-	r = run_step(txn, batch);
-	store_read_end(txn);
-	assert(round->n_changed == 0);
-	if (r < 0)
-		round->place = before;
-	return r;
-}
-
 static void submit_step(struct round *round)
 {
-	round->batch.fn = round->only_reads ? read_step : run_step;
+	round->batch.fn = round->only_reads ? round_read_step : round_run_step;
 	if (round->only_reads)
 		store_submit_job(round->tracker->opt.store, &round->batch);
 	else
@@ -391,7 +160,8 @@ static int match_one(struct store_txn *txn, struct page *page, const struct cid 
 	if (status.status != STATUS_PIN_QUEUED && status.status != STATUS_PIN_ERROR &&
 	    status.status != STATUS_UNEXPECTEDLY_UNPINNED)
 		return 0;
-	if (is_newer(&status, page->ls_ns)) /* perhaps Kubo has unpinned it meanwhile */
+	if (round_status_is_newer(&status,
+				  page->ls_ns)) /* perhaps Kubo has unpinned it meanwhile */
 		return 0;
 	if (pin_state_want(page->round->tracker, &row, &page->round->pin) != page->want ||
 	    verified_proof(page->round->tracker, txn, row.serial, &page->round->pin, &status) ==
@@ -747,7 +517,7 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 	round->tracker = tracker;
 	round->recovery = recovery;
 	pin_init(&round->pin);
-	round->batch.fn = run_step;
+	round->batch.fn = round_run_step;
 	round->batch.done = recovery_step_done;
 	runtime_ref(tracker);
 	store_submit(tracker->opt.store, &round->batch);
