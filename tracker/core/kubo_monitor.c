@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tracker/tracker_internal.h"
+#include "util/backoff.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -266,9 +267,8 @@ static void end_check(struct tracker *tracker, int status, const struct err *e)
 	ops_end_unanswered(tracker, status == 0);
 	if (status < 0) {
 		if (monitor->known.asked && !monitor->known.up)
-			monitor->backoff_ms = 2 * monitor->backoff_ms < BACKOFF_MAX_MS
-						  ? 2 * monitor->backoff_ms
-						  : BACKOFF_MAX_MS;
+			monitor->backoff_ms =
+			    backoff_next_ms(monitor->backoff_ms, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
 		set_unavailable(tracker, e);
 		runtime_unref(tracker);
 		return;
