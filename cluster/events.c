@@ -24,6 +24,7 @@
 #include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dismissals.h"
+#include "cluster/safety/new_pins.h"
 #include "cluster/safety/removal_limit.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
@@ -69,10 +70,12 @@ static void on_others_changed(void *arg, struct buf *lines)
 	static const struct cluster_who other = { .uid = CLUSTER_NO_UID };
 	struct cluster *cluster = arg;
 
-	if (lines)
-		audit_lines(cluster, &other, "merge", lines, 0, NULL);
-	else
+	if (!lines) {
 		audit_line(cluster, &other, "merge", NULL, 0, NULL);
+		return;
+	}
+	new_pins_note_merged(cluster, lines); /* audit_lines overwrites the newlines. */
+	audit_lines(cluster, &other, "merge", lines, 0, NULL);
 }
 
 /* Counts the unpins of other members, but only once the pinset is complete: a new peer merges old

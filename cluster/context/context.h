@@ -59,6 +59,9 @@ struct cluster {
 	 * - @removals_by_others counts the unpins by other members, and never refuses any. Its
 	 *   purpose is that their mass removals also cause a backup of the earlier pinset. */
 	struct removal_limit *removal_limit, *removals_by_others;
+	/* This peer has been far behind the others, and has not merged all their changes since. Its
+	 * merges then cancel no removals (safety/new_pins.h). */
+	bool merges_backlog;
 	struct fanouts *fanouts; /* The pending remote calls to other members. */
 	/* The pending calls to Kubo, as struct pending_kubo_call. */
 	struct list pending_kubo_calls;

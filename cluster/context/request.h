@@ -104,7 +104,6 @@ struct cluster_item {
 	bool touch;
 	/* Some editors save a pin's file in two steps: they remove it, which unpins the CID, and
 	 * create it again. The flag @returns marks the item that pins the CID in the second step.
-	 * The unpin of the first step then no longer counts towards the mass-removal limit.
 	 *
 	 * The caller may also set @removed to the pin that the first step removed. The peer then
 	 * treats the item as an edit of @removed, and not as a new pin. The item owns @removed. */

@@ -129,6 +129,8 @@ struct cluster_change {
 	 * (cluster_item.unlimited). An example is the automatic removal of old versions of
 	 * files/. */
 	uint64_t unlimited;
+	/* The number of new pins that cancel removals in the mass-removal limit. */
+	uint64_t added;
 	/* For CHANGE_REPIN: which members have which content. May be NULL. */
 	const struct copies *copies;
 	/* The number of pins that could not be reallocated for lack of peers. */

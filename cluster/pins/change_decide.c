@@ -177,10 +177,19 @@ static int changed_since(const struct store_txn *txn, const struct cluster_item 
 	return r;
 }
 
+/* Returns whether a new pin from @item cancels removals in the mass-removal limit. The versions of
+ * files/, which a plan makes, and the pins of an archive arrive in great numbers whatever a user
+ * removes meanwhile. */
+static bool cancels_removals(const struct cluster_change *change, const struct cluster_item *item)
+{
+	return !change->plan && (!item->as_it_was || item->returns);
+}
+
 int change_decide_item(const struct store_txn *txn, struct cluster_change *change,
 		       const struct cluster_item *item, struct consensus_change *out, struct err *e)
 {
 	struct pin stored;
+	bool is_new;
 	int r = 0;
 
 	if (item->as_it_was && item->serial != 0 &&
@@ -201,8 +210,10 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 		r = decide_unpin(txn, change, item, &stored, out, e);
 	else
 		r = decide_pin(txn, change, item, &stored, out, e);
+	is_new = !item->unpin && !cid_defined(&stored.cid);
 	pin_deinit(&stored);
 	if (!item->is_part) {
+		change->added += r == 1 && is_new && cancels_removals(change, item);
 		change->pinned += r == 1 && !item->unpin;
 		change->unpinned += r == 1 && item->unpin;
 		change->unlimited += r == 1 && item->unpin && item->unlimited;
@@ -218,7 +229,7 @@ int change_count_removals(struct cluster_change *change, const struct store_txn 
 	 * a list, it saves the whole pinset, including the old values of retained pins. */
 	const struct consensus_change *changes = change->retained > 0 ? NULL : change->op.changes;
 	const struct removal_limit_removals request = { removals, changes, change->op.n_changes,
-							change->allowed };
+							change->allowed, change->added };
 	int r = removal_limit_count(change->rq.cluster->removal_limit, txn, &request,
 				    &change->spent, e);
 

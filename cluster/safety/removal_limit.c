@@ -5,7 +5,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -16,13 +15,14 @@
 #define UNLIMITED_BURST_MS (60 * 60 * 1000)
 #define ALLOWANCE_MS (10 * 60 * 1000)
 #define LIMIT_FLOOR 100 /* the smallest default limit */
+/* So many removals are cancelled by one new pin. With 1, pins and unpins in random order would
+ * drift to the limit. */
+#define PIN_CREDIT 2
 
-/* A removal that was counted and committed. */
-struct recent_removal {
-	uint64_t cid_hash;
-	int64_t at_ms;
-	bool spent;     /* the removal used the allowance */
-	bool uncounted; /* the pin has been written again */
+/* The numbers of new pins in two consecutive minutes of the monotonic clock. */
+struct arrivals {
+	int64_t minute;
+	uint64_t in_minute, in_minute_before;
 };
 
 struct refused_removal {
@@ -34,21 +34,24 @@ struct removal_limit {
 	int64_t max_unpins;
 
 	pthread_mutex_t lock; /* protects the fields below */
-	uint64_t n_removed;   /* removals in the current burst */
+	uint64_t n_removed;   /* removals in the current burst that no new pin has cancelled */
 	uint64_t authorized;  /* removals in this burst that were confirmed or used the allowance */
 	uint64_t pins_before; /* the size of the pinset before the burst */
 	int64_t begun_ms;     /* time of the first removal of the burst */
 	int64_t last_ms;      /* time of the last removal or refusal */
 	struct err refusal;   /* the last refusal in this burst; its code is 0 if there was none */
 	struct refused_removal refused; /* its numbers */
+	int64_t refused_ms;             /* its time */
+
+	struct arrivals arrivals;
+	uint64_t turnover; /* the number of new pins with or shortly before the last removal */
 
 	struct burst_snapshot *snapshot; /* NULL outside of a burst, or if it was taken */
 	bool is_snapshot_taken;          /* The snapshot of this burst was handed out for a dump. */
 
 	uint64_t allowance;
 	int64_t allowance_until_ms;
-	struct recent_removal recent[REMOVAL_LIMIT_RECENT]; /* a ring with the latest removals */
-	uint64_t n_recent;                                  /* added to the ring in this burst */
+	uint64_t spent; /* the part of this allowance that the removals in @n_removed have used */
 
 	struct store_keeper keeper; /* lets the store ask for disk space back */
 };
@@ -175,7 +178,8 @@ static bool is_burst_over(const struct removal_limit *limit, int64_t now)
 	       (limit->max_unpins < 0 && now - limit->begun_ms >= UNLIMITED_BURST_MS);
 }
 
-/* A burst whose removals were all undone restarts, unless a removal was refused. */
+/* A burst ends when all its removals are undone or cancelled, unless one was refused. Otherwise a
+ * long rm beside new pins would begin many bursts, whose dumps would displace the first one. */
 static bool is_in_burst(const struct removal_limit *limit)
 {
 	return limit->n_removed > 0 || limit->refusal.code != 0;
@@ -186,8 +190,42 @@ static void burst_end(struct removal_limit *limit)
 	burst_snapshot_free(limit->snapshot);
 	limit->snapshot = NULL;
 	limit->n_removed = 0;
-	limit->n_recent = 0;
 	limit->refusal.code = 0;
+}
+
+/* Ends the burst and the refusal if their time is over. Steady work can prolong a burst long after
+ * its last refusal. */
+static void expire(struct removal_limit *limit, int64_t now)
+{
+	if (is_burst_over(limit, now))
+		burst_end(limit);
+	if (now - limit->refused_ms >= BURST_GAP_MS)
+		limit->refusal.code = 0;
+}
+
+static bool is_refusing(const struct removal_limit *limit, int64_t now)
+{
+	return limit->refusal.code != 0 && now - limit->refused_ms < BURST_GAP_MS;
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* Adds @n new pins, and returns the sum of this minute and the minute before. */
+static uint64_t arrivals_add(struct arrivals *arrivals, int64_t now, uint64_t n)
+{
+	const int64_t minute = now / BURST_GAP_MS;
+
+	if (minute > arrivals->minute) {
+		arrivals->in_minute_before =
+		    minute == arrivals->minute + 1 ? arrivals->in_minute : 0;
+		arrivals->in_minute = 0;
+		arrivals->minute = minute;
+	}
+	arrivals->in_minute += n;
+	return arrivals->in_minute + arrivals->in_minute_before;
 }
 
 static uint64_t max_removals(const struct removal_limit *limit)
@@ -201,11 +239,21 @@ static uint64_t max_removals(const struct removal_limit *limit)
 
 /* Returns whether the burst deserves a dump. For fewer removals the audit log, which has each
  * removed pin, is enough: on a peer with few pins, dumps for single removals would rotate all other
- * dumps out. */
+ * dumps out. So would its turnover, in which a few unpins in a row are more than a tenth. */
 static bool is_mass_removal(const struct removal_limit *limit)
 {
+	const uint64_t harmless = smaller(limit->turnover, limit->pins_before / 2);
+
 	return limit->refusal.code ||
-	       (limit->n_removed > 1 && limit->n_removed > limit->pins_before / 10);
+	       (limit->n_removed > 1 && limit->n_removed > limit->pins_before / 10 &&
+		limit->n_removed > harmless);
+}
+
+/* Makes sure that a dump which the burst deserves now is written, even if new pins arrive first. */
+static void mark_due_dump(struct removal_limit *limit)
+{
+	if (limit->snapshot && is_mass_removal(limit))
+		limit->snapshot->is_due = true;
 }
 
 static uint64_t allowance_now(const struct removal_limit *limit, int64_t now)
@@ -215,13 +263,22 @@ static uint64_t allowance_now(const struct removal_limit *limit, int64_t now)
 
 static uint64_t spend_allowance(struct removal_limit *limit, uint64_t n)
 {
-	uint64_t spent = n < limit->allowance ? n : limit->allowance;
+	uint64_t spent = smaller(n, limit->allowance);
 
 	limit->allowance -= spent;
 	return spent;
 }
 
-static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint64_t n,
+/* Gives up to @n removals back to the allowance that they have used. */
+static void refund_allowance(struct removal_limit *limit, uint64_t n)
+{
+	const uint64_t refund = smaller(n, limit->spent);
+
+	limit->spent -= refund;
+	limit->allowance += refund;
+}
+
+static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint64_t n, int64_t now,
 		  struct err *e)
 {
 	uint64_t left = store_info(txn)->pins; /* pins may have been added meanwhile */
@@ -235,6 +292,8 @@ static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint
 		(unsigned long long)n, (unsigned long long)max_removals(limit),
 		(unsigned long long)limit->refused.allowance);
 	err_suggest(&limit->refusal, ERR_ALLOW_REMOVALS, limit->refused.allowance);
+	limit->refused_ms = now;
+	mark_due_dump(limit);
 	return err_copy(e, -EPERM, &limit->refusal);
 }
 
@@ -243,6 +302,7 @@ static int burst_begin(struct removal_limit *limit, const struct store_txn *txn,
 	limit->pins_before = store_info(txn)->pins;
 	limit->begun_ms = now;
 	limit->authorized = 0;
+	limit->spent = 0;
 	limit->is_snapshot_taken = false;
 	if (limit->snapshot)
 		return 0;
@@ -262,25 +322,28 @@ static int admit(struct removal_limit *limit, const struct store_txn *txn,
 	bool exceeds;
 	int r;
 
-	if (is_burst_over(limit, now))
-		burst_end(limit);
+	expire(limit, now);
 	r = is_in_burst(limit) ? 0 : burst_begin(limit, txn, now);
 	if (r < 0)
 		return r;
 	exceeds = limit->n_removed + removals->n > max_removals(limit);
 	if (exceeds && !is_confirmed && removals->n > allowance_now(limit, now))
-		return refuse(limit, txn, removals->n, e);
+		return refuse(limit, txn, removals->n, now, e);
 	r = preserve_pins(limit, txn, removals);
 	if (r < 0)
 		return r;
 
 	limit->n_removed += removals->n;
+	/* The audit log may lack removals that are only counted. */
+	limit->turnover =
+	    removals->changes ? arrivals_add(&limit->arrivals, now, 0) + removals->added : 0;
 	if (is_confirmed) {
 		limit->refusal.code = 0;
 		limit->authorized += removals->n;
 	} else if (exceeds) {
 		*ret_spent = spend_allowance(limit, removals->n);
 		limit->authorized += *ret_spent;
+		limit->spent += *ret_spent;
 	}
 	return 0;
 }
@@ -317,52 +380,40 @@ bool removal_limit_is_reached(struct removal_limit *limit)
 void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spent)
 {
 	pthread_mutex_lock(&limit->lock);
-	limit->allowance += spent;
-	limit->n_removed -= n < limit->n_removed ? n : limit->n_removed;
+	refund_allowance(limit, spent);
+	limit->n_removed -= smaller(n, limit->n_removed);
 	pthread_mutex_unlock(&limit->lock);
 }
 
-void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent)
+/* Cancels the latest @credit removals of the burst. The caller holds the lock. */
+static void cancel_removals(struct removal_limit *limit, uint64_t credit, int64_t now)
 {
-	const struct recent_removal removal = { .cid_hash = hash_short(cid->bytes, cid->len),
-						.at_ms = clock_mono_ms(),
-						.spent = spent };
+	const uint64_t max = max_removals(limit);
 
-	pthread_mutex_lock(&limit->lock);
-	limit->recent[limit->n_recent++ % REMOVAL_LIMIT_RECENT] = removal;
-	pthread_mutex_unlock(&limit->lock);
+	mark_due_dump(limit);
+	if (now >= limit->allowance_until_ms)
+		limit->spent = 0;
+	/* The user has agreed to the removals beyond the limit. So new pins need not make up for
+	 * them, except to get a running allowance back. */
+	if (limit->n_removed > max)
+		limit->n_removed = max + smaller(limit->n_removed - max, limit->spent);
+	refund_allowance(limit, credit);
+	limit->n_removed -= smaller(credit, limit->n_removed);
+	if (!is_in_burst(limit) && !(limit->snapshot && limit->snapshot->is_due))
+		burst_end(limit);
 }
 
-/* Returns the latest removal of @cid since @since_ms, or NULL. */
-static struct recent_removal *find_recent(struct removal_limit *limit, const struct cid *cid,
-					  int64_t since_ms)
+void removal_limit_note_new_pins(struct removal_limit *limit, uint64_t n)
 {
-	const uint64_t hash = hash_short(cid->bytes, cid->len);
+	const int64_t now = clock_mono_ms();
 
-	for (uint64_t back = 1; back <= limit->n_recent && back <= REMOVAL_LIMIT_RECENT; back++) {
-		struct recent_removal *removal =
-		    &limit->recent[(limit->n_recent - back) % REMOVAL_LIMIT_RECENT];
-
-		if (removal->at_ms < since_ms)
-			break;
-		if (removal->cid_hash == hash)
-			return removal;
-	}
-	return NULL;
-}
-
-void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit)
-{
-	const int64_t since_ms = is_edit ? INT64_MIN : clock_mono_ms() - REMOVAL_LIMIT_REWRITE_MS;
-	struct recent_removal *removal;
-
+	if (n == 0)
+		return;
 	pthread_mutex_lock(&limit->lock);
-	removal = find_recent(limit, cid, since_ms);
-	if (removal && !removal->uncounted) {
-		removal->uncounted = true;
-		limit->allowance += removal->spent;
-		limit->n_removed -= limit->n_removed > 0;
-	}
+	expire(limit, now);
+	arrivals_add(&limit->arrivals, now, n);
+	if (is_in_burst(limit))
+		cancel_removals(limit, PIN_CREDIT * n, now);
 	pthread_mutex_unlock(&limit->lock);
 }
 
@@ -398,7 +449,7 @@ int removal_limit_refusal(struct removal_limit *limit, struct err *e)
 	int r = 0;
 
 	pthread_mutex_lock(&limit->lock);
-	if (limit->refusal.code && !is_burst_over(limit, clock_mono_ms()))
+	if (is_refusing(limit, clock_mono_ms()))
 		r = err_set(e, limit->refusal.code, "%s", limit->refusal.msg);
 	pthread_mutex_unlock(&limit->lock);
 	return r;
@@ -411,7 +462,8 @@ bool removal_limit_wants_dump(struct removal_limit *limit)
 
 	pthread_mutex_lock(&limit->lock);
 	snapshot = limit->snapshot;
-	wanted = snapshot && (is_mass_removal(limit) || space_need(snapshot) != STORE_NEED_NONE);
+	wanted = snapshot && (snapshot->is_due || is_mass_removal(limit) ||
+			      space_need(snapshot) != STORE_NEED_NONE);
 	pthread_mutex_unlock(&limit->lock);
 	return wanted;
 }
@@ -421,6 +473,7 @@ struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *limit)
 	struct burst_snapshot *snapshot;
 
 	pthread_mutex_lock(&limit->lock);
+	mark_due_dump(limit);
 	snapshot = limit->snapshot;
 	limit->snapshot = NULL;
 	if (snapshot)
@@ -449,9 +502,7 @@ void removal_limit_allow(struct removal_limit *limit, uint64_t n)
 {
 	pthread_mutex_lock(&limit->lock);
 	limit->allowance = n;
-	/* These removals used an earlier allowance. */
-	for (size_t i = 0; i < REMOVAL_LIMIT_RECENT; i++)
-		limit->recent[i].spent = false;
+	limit->spent = 0;
 	limit->allowance_until_ms = clock_mono_ms() + ALLOWANCE_MS;
 	limit->refusal.code = 0;
 	pthread_mutex_unlock(&limit->lock);
@@ -470,8 +521,7 @@ uint64_t removal_limit_allowance(struct removal_limit *limit)
 void removal_limit_tick(struct removal_limit *limit)
 {
 	pthread_mutex_lock(&limit->lock);
-	if (is_burst_over(limit, clock_mono_ms()))
-		burst_end(limit);
+	expire(limit, clock_mono_ms());
 	pthread_mutex_unlock(&limit->lock);
 }
 
@@ -510,7 +560,7 @@ void removal_limit_problems(struct removal_limit *limit, struct problems *proble
 	const struct refused_removal *refused = &limit->refused;
 
 	pthread_mutex_lock(&limit->lock);
-	if (limit->refusal.code && !is_burst_over(limit, clock_mono_ms()))
+	if (is_refusing(limit, clock_mono_ms()))
 		problems_add(problems, PROBLEM_REMOVAL_REFUSED,
 			     fact_number("removed", refused->removed),
 			     fact_number("pins", refused->pins),

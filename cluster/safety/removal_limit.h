@@ -7,9 +7,10 @@
  * page, or has granted an allowance. An allowance is a number of extra removals, which the user
  * writes to state/allow.
  *
- * Some editors save a file by removing it and writing it again. If that file represents a pin, such
- * an edit removes the pin and adds it again. So if a removed CID is pinned again soon, its removal
- * is subtracted from the burst.
+ * Each new pin cancels the two latest removals of the burst, and the burst ends when none is left.
+ * So steady work never reaches the limit, and neither do editors that save a pin by removing its
+ * file and writing it again. New pins never cancel later removals. The callers decide which pins
+ * count as new: see change_decide.c for this peer, and new_pins.h for the other members.
  *
  * When a burst begins, this module keeps a snapshot of the pinset (struct burst_snapshot). pinfs
  * dumps the snapshot to backups/ as soon as the burst has removed more than a tenth of the pins, or
@@ -38,12 +39,6 @@
 #include "types/problem.h"
 #include "util/err.h"
 
-/* If a removed CID is pinned again within this time, pinfs assumes that an editor has saved a file,
- * and subtracts the removal from the burst. */
-#define REMOVAL_LIMIT_REWRITE_MS 10000
-/* The number of recent removals that are remembered in order to recognise edits. */
-#define REMOVAL_LIMIT_RECENT 4096
-
 struct removal_limit;
 
 /* How a snapshot preserves removed pins. It moves through the states in this order. */
@@ -71,6 +66,7 @@ struct burst_snapshot {
 	enum burst_snapshot_state state;
 	struct store_txn *view; /* a read transaction; NULL stands for the current pinset */
 	struct removed removed; /* copies of the first pins that the burst removed */
+	bool is_due;            /* The dump is wanted, even if new pins end the burst. */
 };
 
 /* Ends the read transaction of @snapshot and frees @snapshot. Accepts NULL. */
@@ -87,6 +83,7 @@ struct removal_limit_removals {
 	/* The number of removals that the user has confirmed for this request. If it is at least
 	 * @n, no limit applies. */
 	uint64_t allowed;
+	uint64_t added; /* the number of new pins that the same request makes */
 };
 
 /* Creates a limit of @max_unpins removals per burst. 0 selects the larger of 100 and 10 % of the
@@ -111,15 +108,9 @@ bool removal_limit_is_reached(struct removal_limit *limit);
  * removal_limit_count returned in *ret_spent. */
 void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spent);
 
-/* Records that a counted removal of @cid was committed. removal_limit_note_pin needs this record to
- * subtract the removal from the burst if @cid is pinned again. @spent says whether the removal used
- * the allowance. */
-void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent);
-
-/* Records that a pin of @cid was committed. If @cid was removed within REMOVAL_LIMIT_REWRITE_MS,
- * that removal is subtracted from the burst. Pass @is_edit if an editor is known to have removed
- * the pin's file and created it again. The age of the removal is then ignored. */
-void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit);
+/* Records that @n new pins were committed. The removals that they cancel return to the allowance
+ * that they have used. */
+void removal_limit_note_new_pins(struct removal_limit *limit, uint64_t n);
 
 /*
  * Checks an import that would remove @removed of @pins pins. Returns -EPERM if all of the following
@@ -134,12 +125,14 @@ int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint6
 /* Deducts the removals of an import from the allowance, even if the import did not need it. */
 void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
 
-/* Returns -EPERM if a removal of the current burst was refused, and copies the message of the
- * latest refusal to @e. Returns 0 otherwise. */
+/* Returns -EPERM if a removal was refused within the last minute and has not been allowed since,
+ * and copies the message of the latest refusal to @e. Returns 0 otherwise. */
 int removal_limit_refusal(struct removal_limit *limit, struct err *e);
 
 /* Returns whether the snapshot should be dumped now. That is so in two cases:
- * - The burst has removed more than a tenth of the pins, or a removal was refused.
+ * - The burst has removed more than a tenth of the pins, or a removal was refused. Listed
+ *   removals need no dump if as many new pins have arrived in the last minute or two, and half of
+ *   the pins remain.
  * - The store needs disk space that it cannot reuse while the snapshot's read transaction is
  *   open. */
 bool removal_limit_wants_dump(struct removal_limit *limit);
@@ -166,5 +159,5 @@ void removal_limit_tick(struct removal_limit *limit);
 /* Returns the text of the first invariant above that is violated, or NULL if all hold. */
 const char *removal_limit_check_invariants(struct removal_limit *limit);
 
-/* Reports the last refusal in the present burst. */
+/* Reports the refusal that removal_limit_refusal returns. */
 void removal_limit_problems(struct removal_limit *limit, struct problems *problems);

@@ -359,9 +359,10 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	disk can end all earlier versions.
 
 *max_unpins* = 0; from 1 up, 0 or -1
-	One burst may remove this many pins; see the mass-removal limit in
-	*pinfs-tree*(7). 0 means 100 pins or 10 % of all, whichever is more.
-	With -1, there is no limit, not even for imports.
+	One burst may remove this many pins, and two more for each pin that is added
+	meanwhile; see the mass-removal limit in *pinfs-tree*(7). 0 means 100 pins
+	or 10 % of all, whichever is more. With -1, there is no limit, not even for
+	imports.
 
 *backups_rotate* = 6; above 0
 	In crdt mode, _backups/_ keeps this many recent dumps.

@@ -212,3 +212,16 @@ if os.fork() == 0:
 	run ! rm "$M"/pins/*.json
 	pins_are 148
 }
+
+@test "steady pins and unpins pass without a dump, and audit brings the removed pins back" {
+	local before
+	before=$(backups)
+	paste <(cids <"$exported") <(dump_lines 150 new | cids) | while read -r old new; do
+		touch "$M/pins/$new.json"
+		rm "${M:?}/pins/$old.json"
+	done
+	pins_are 150
+	[ "$(backups)" = "$before" ]
+	jq -c 'select(.op == "change" and .after == null).before' "$M/audit" | tail -n 150 | cat >"$M/batch"
+	grep -v '"name":""' "$M/state/export" | cmp - "$exported"
+}

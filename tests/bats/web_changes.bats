@@ -175,7 +175,7 @@ $(cid_of "my new")" >"$BATS_TEST_TMPDIR/answer"
 	[ "$(pins_count)" = 0 ]
 	undo "$BATS_TEST_TMPDIR/answer" | jq -e --argjson n "$allow" '.pinned == $n'
 	diff "$BATS_TEST_TMPDIR/before" "$M/state/export"
-	batch "$(head -n 1 "$BATS_TEST_TMPDIR/all")" | jq -e '.allow == 1'
+	api POST /web/batch --data-binary "@$BATS_TEST_TMPDIR/all" | jq -e --argjson n "$allow" '.allow == $n'
 }
 
 @test "a change too large for memory names the backup that undoes it" {

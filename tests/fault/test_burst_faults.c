@@ -167,7 +167,7 @@ static void failing_allowances_keep_the_state_before_the_burst(void **state)
 static void pin_again_and_again(unsigned n)
 {
 	for (unsigned k = 0; k < n; k++)
-		peer_pin(&p, PINS, PINS + 1, k % 2 ? "odd" : "even");
+		peer_pin(&p, PINS - 1, PINS, k % 2 ? "odd" : "even");
 }
 
 static void a_burst_with_many_changes_in_it_is_dumped_once_it_is_braked(void **state)

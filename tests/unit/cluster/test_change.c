@@ -8,6 +8,7 @@
 #include "cluster/pins/change.h"
 #include "store/export.h"
 #include "tests/unit/cluster/change_fixture.h"
+#include "types/pin_json.h"
 
 TEST_WITH(a_pin_is_allocated_by_what_the_monitor_knows, setup, teardown)
 {
@@ -208,6 +209,76 @@ TEST_WITH(removals_that_may_still_be_committed_count, setup, teardown)
 	assert_int_equal(1, audited(f, "no quorum"));
 	assert_int_equal(0, run(f, change_of(2, true)));
 	assert_int_equal(-EPERM, run(f, change_of(3, true)));
+}
+
+/* Opens a peer with three pins, whose limit is reached because it has removed the first one. */
+static void reach_limit(struct fix *f)
+{
+	f->max_unpins = 1;
+	open_cluster(f);
+	see_peers(f, 4);
+	for (unsigned i = 1; i <= 3; i++)
+		assert_int_equal(0, pin(f, i));
+	assert_int_equal(0, run(f, change_of(1, true)));
+}
+
+TEST_WITH(with_batching_a_loop_edits_pins_within_one_batch, setup, teardown)
+{
+	struct fix *f = *state;
+	struct store_txn *txn;
+
+	f->crdt.max_batch_size = 1000;
+	f->crdt.max_batch_age_ms = HOUR_MS;
+	reach_limit(f);
+	for (unsigned i = 1; i <= 10; i++) {
+		assert_int_equal(0, pin(f, 1));
+		assert_int_equal(0, run(f, change_of(1, true)));
+	}
+	assert_int_equal(-EPERM, run(f, change_of(2, true)));
+	txn = store_fix_read(&f->store);
+	assert_true(store_info(txn)->pending > 20);
+	store_read_end(txn);
+}
+
+TEST_WITH(a_new_pin_of_another_member_cancels_a_removal_when_it_arrives, setup, teardown)
+{
+	const struct consensus_events *events;
+	struct buf lines = BUF_INIT(0);
+	struct fix *f = *state;
+	struct pin merged;
+
+	reach_limit(f);
+	assert_int_equal(-EPERM, run(f, change_of(2, true)));
+	pin_init(&merged);
+	store_fix_pin(&merged, 4, "x");
+	merged.timestamp = clock_now_s() - 60;
+	assert_int_equal(0, pin_json_change(NULL, &merged, &lines));
+	events = cluster_consensus_events(f->cluster);
+	events->others_changed(events->arg, &lines);
+	assert_int_equal(0, run(f, change_of(2, true)));
+	pin_deinit(&merged);
+	buf_deinit(&lines);
+}
+
+TEST_WITH(changed_restored_checked_and_large_batches_of_pins_cancel_no_removal, setup, teardown)
+{
+	struct fix *f = *state;
+	struct cluster_request *changed = change_of(2, false), *restored = change_of(4, false),
+			       *checked = change_of(5, false), *large = cluster_change_new(0);
+
+	reach_limit(f);
+	changed->items[0].pin.name.p = "y";
+	assert_int_equal(0, run(f, changed));
+	restored->items[0].as_it_was = true;
+	assert_int_equal(0, run(f, restored));
+	cluster_change_of(checked)->check = true;
+	assert_int_equal(0, run(f, checked));
+	f->from_source = 9;
+	cluster_change_of(large)->source = (struct cluster_source){ .next = next_item, .arg = f };
+	assert_int_equal(0, run(f, large));
+	assert_int_equal(-EPERM, run(f, change_of(2, true)));
+	assert_int_equal(0, pin(f, 10));
+	assert_int_equal(0, run(f, change_of(2, true)));
 }
 
 TEST_WITH(a_large_batch_is_allocated_the_same_way, setup, teardown)

@@ -4,11 +4,16 @@
 
 #include "cluster/context/context.h"
 #include "cluster/events.h"
+#include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete.h"
+#include "cluster/safety/new_pins.h"
 #include "cluster/safety/removal_limit.h"
 #include "consensus/consensus.h"
 #include "tests/lib/store_fixture.h"
 #include "tests/unit/cluster/safety_checks.h"
+#include "types/pin_json.h"
+#include "types/versions/version_info.h"
+#include "util/clock.h"
 
 struct fix {
 	struct store_fix store;
@@ -182,105 +187,166 @@ TEST_WITH(what_did_not_become_durable_may_go_again, setup, teardown)
 	assert_int_equal(-EPERM, remove_pins(f, 1, &e));
 }
 
-/* ---- pins that are written again ---- */
+/* ---- new pins ---- */
 
-/* Counts and commits the removal of the pin with this number. */
-static int unpin(struct fix *f, unsigned number)
+/* Removes @n pins by a request that lists its changes, and that also makes @added new pins. */
+static int unpin(struct fix *f, uint64_t n, uint64_t added)
 {
-	struct cid cid;
+	const struct consensus_change change = { 0 };
+	const struct removal_limit_removals listed = { .n = n, .changes = &change, .added = added };
+	struct store_txn *t = store_fix_read(&f->store);
 	uint64_t spent;
-	int r = count(f, 1, &spent, NULL);
+	int r = removal_limit_count(f->limit, t, &listed, &spent, NULL);
 
-	store_fix_cid(number, &cid);
-	if (r == 0)
-		removal_limit_note_unpin(f->limit, &cid, spent > 0);
 	assert_limit_invariants(f->limit);
+	store_read_end(t);
 	return r;
 }
 
-static void write_pin(struct fix *f, unsigned number, bool is_edit)
+static void add_pins(struct fix *f, uint64_t n)
 {
-	struct cid cid;
-
-	store_fix_cid(number, &cid);
-	removal_limit_note_pin(f->limit, &cid, is_edit);
+	removal_limit_note_new_pins(f->limit, n);
 	assert_limit_invariants(f->limit);
 }
 
-TEST_WITH(a_pin_that_is_written_again_within_seconds_does_not_count, setup, teardown)
+static void assert_room(struct fix *f, uint64_t n)
+{
+	assert_int_equal(0, unpin(f, n, 0));
+	assert_int_equal(-EPERM, unpin(f, 1, 0));
+}
+
+static void write_dump(struct fix *f)
+{
+	assert_true(removal_limit_wants_dump(f->limit));
+	burst_snapshot_free(removal_limit_take_snapshot(f->limit));
+}
+
+TEST_WITH(a_new_pin_cancels_two_earlier_removals_and_no_later_ones, setup, teardown)
 {
 	struct fix *f = *state;
 
 	have_pins(f, 500);
-	for (unsigned i = 0; i < 2 * REMOVAL_LIMIT_RECENT; i++) {
-		assert_int_equal(0, unpin(f, i));
-		now_ms += REMOVAL_LIMIT_REWRITE_MS;
-		write_pin(f, i, false);
+	assert_int_equal(0, unpin(f, 1, 0));
+	add_pins(f, 1000);
+	assert_room(f, 100);
+	add_pins(f, 3);
+	assert_room(f, 6);
+}
+
+TEST_WITH(steady_work_is_never_refused_and_makes_no_dump, setup, teardown)
+{
+	static const struct {
+		int64_t max_unpins;
+		uint64_t pins, at_once;
+	} cases[] = {
+		{ 0, 500, 1 }, { 0, 10, 4 }, { 0, 500, 100 }, { -1, 1000, 300 }, { 1, 2, 1 }
+	};
+	struct fix *f = *state;
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		have_brake(f, cases[i].max_unpins);
+		have_pins(f, cases[i].pins);
+		for (unsigned round = 0; round < 300; round++) {
+			add_pins(f, cases[i].at_once);
+			now_ms += 20 * 1000;
+			assert_int_equal(0, unpin(f, cases[i].at_once, 0));
+			assert_false(removal_limit_wants_dump(f->limit));
+		}
 	}
+}
+
+TEST_WITH(a_request_that_replaces_some_pins_makes_no_dump, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_pins(f, 20);
+	assert_int_equal(0, unpin(f, 5, 5));
+	add_pins(f, 5);
 	assert_false(removal_limit_wants_dump(f->limit));
-	assert_int_equal(0, remove_pins(f, 100, NULL));
-	assert_int_equal(-EPERM, remove_pins(f, 1, NULL));
 }
 
-TEST_WITH(a_pin_that_is_written_later_counts_unless_it_is_a_known_edit, setup, teardown)
+TEST_WITH(recent_pins_prevent_a_dump_only_for_as_many_removals_and_half_of_all, setup, teardown)
+{
+	static const struct {
+		uint64_t added, age_s, without_dump;
+	} cases[] = { { 20, 59, 20 }, { 1000, 0, 30 }, { 20, 120, 6 } };
+	struct fix *f = *state;
+
+	have_pins(f, 60);
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		have_brake(f, 0);
+		add_pins(f, cases[i].added);
+		now_ms += (int64_t)cases[i].age_s * 1000;
+		assert_int_equal(0, unpin(f, cases[i].without_dump, 0));
+		assert_false(removal_limit_wants_dump(f->limit));
+		assert_int_equal(0, unpin(f, 1, 0));
+		assert_true(removal_limit_wants_dump(f->limit));
+	}
+}
+
+TEST_WITH(a_dump_that_is_due_survives_new_pins_and_does_not_delay_their_credit, setup, teardown)
 {
 	struct fix *f = *state;
 
-	have_brake(f, 1);
-	assert_int_equal(0, unpin(f, 1));
-	now_ms += REMOVAL_LIMIT_REWRITE_MS + 1;
-	write_pin(f, 1, false);
-	assert_true(removal_limit_is_reached(f->limit));
-	write_pin(f, 1, true);
-	assert_false(removal_limit_is_reached(f->limit));
+	have_pins(f, 500);
+	assert_int_equal(0, unpin(f, 100, 0));
+	add_pins(f, 50);
+	removal_limit_return_snapshot(removal_limit_take_snapshot(f->limit)); /* The dump fails. */
+	assert_true(removal_limit_wants_dump(f->limit));
+	assert_room(f, 100);
 }
 
-TEST_WITH(writing_a_pin_takes_back_only_its_own_removal_and_only_once, setup, teardown)
+TEST_WITH(a_refusal_ends_after_a_minute_however_many_pins_come_and_go, setup, teardown)
 {
 	struct fix *f = *state;
 
-	have_brake(f, 2);
-	assert_int_equal(0, unpin(f, 1));
-	assert_int_equal(0, unpin(f, 2));
-	write_pin(f, 3, true);
-	assert_true(removal_limit_is_reached(f->limit));
-	write_pin(f, 1, false);
-	write_pin(f, 1, true);
-	assert_int_equal(0, unpin(f, 4));
-	assert_int_equal(-EPERM, unpin(f, 5));
+	have_pins(f, 500);
+	assert_room(f, 100);
+	write_dump(f);
+	for (unsigned second = 0; second < 60; second++) {
+		add_pins(f, 50);
+		assert_int_equal(0, unpin(f, 100, 0));
+		assert_int_equal(-EPERM, removal_limit_refusal(f->limit, NULL));
+		assert_null(removal_limit_take_snapshot(f->limit)); /* It is still one burst. */
+		now_ms += 1000;
+	}
+	assert_int_equal(0, removal_limit_refusal(f->limit, NULL));
+	add_pins(f, 50);
+	assert_room(f, 100);
+	write_dump(f);
 }
 
-TEST_WITH(writing_a_pin_of_an_earlier_burst_takes_back_nothing, setup, teardown)
+TEST_WITH(cancelled_removals_return_to_the_allowance_that_they_used, setup, teardown)
 {
 	struct fix *f = *state;
 
-	have_brake(f, 1);
-	assert_int_equal(0, unpin(f, 1));
-	now_ms += 60 * 1000;
-	assert_int_equal(0, unpin(f, 2));
-	write_pin(f, 1, true);
-	assert_true(removal_limit_is_reached(f->limit));
-}
-
-TEST_WITH(a_pin_that_is_written_again_returns_the_allowance_that_it_used, setup, teardown)
-{
-	struct fix *f = *state;
-
-	have_brake(f, 1);
-	assert_int_equal(0, unpin(f, 1));
-	removal_limit_allow(f->limit, 1);
-	assert_limit_invariants(f->limit);
-	assert_int_equal(0, unpin(f, 2));
-	assert_int_equal(0, removal_limit_allowance(f->limit));
-	write_pin(f, 2, false);
-	write_pin(f, 1, false);
-	assert_int_equal(1, removal_limit_allowance(f->limit));
-	assert_int_equal(0, unpin(f, 1));
-	assert_int_equal(0, unpin(f, 2));
+	have_pins(f, 500);
+	assert_int_equal(0, unpin(f, 100, 0));
+	removal_limit_allow(f->limit, 5);
+	assert_room(f, 5);
+	add_pins(f, 2);
+	assert_int_equal(4, removal_limit_allowance(f->limit));
+	add_pins(f, 2);
+	assert_int_equal(5, removal_limit_allowance(f->limit));
+	assert_int_equal(0, unpin(f, 3, 0));
+	assert_room(f, 5);
 	removal_limit_allow(f->limit, 0);
-	assert_limit_invariants(f->limit);
-	write_pin(f, 2, false);
+	add_pins(f, 1);
 	assert_int_equal(0, removal_limit_allowance(f->limit));
+}
+
+TEST_WITH(steady_work_continues_after_an_allowed_mass_removal, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_pins(f, 9000);
+	removal_limit_allow(f->limit, 5000);
+	assert_int_equal(0, unpin(f, 5000, 0));
+	for (unsigned i = 0; i < 40; i++) { /* The allowance ends meanwhile. */
+		now_ms += 30 * 1000;
+		add_pins(f, 1);
+		assert_int_equal(0, unpin(f, 1, 0));
+	}
 }
 
 /* ---- the view of the state before a burst ---- */
@@ -485,6 +551,71 @@ TEST_WITH(the_limit_is_a_part_of_the_pins_that_others_have_left, setup_member, t
 	assert_int_equal(-EPERM, remove_pins(f, 101, &e));
 	assert_int_equal(1000, take_view(f->limit));
 	assert_int_equal(5000, take_view(f->member.removals_by_others));
+}
+
+static uint64_t blocks_coming;
+
+static void read_sync(struct consensus *consensus, struct consensus_sync *ret)
+{
+	*ret = (struct consensus_sync){ .coming = blocks_coming };
+}
+
+/* Reports that another member has changed @before to @after. Returns whether that has cancelled a
+ * removal of this peer. */
+static bool cancels(struct fix *f, const struct pin *before, const struct pin *after)
+{
+	struct buf lines = BUF_INIT(0);
+
+	now_ms += 60 * 1000;
+	assert_int_equal(0, unpin(f, 100, 0));
+	assert_int_equal(0, pin_json_change(before, after, &lines));
+	new_pins_note_merged(&f->member, &lines);
+	buf_deinit(&lines);
+	return !removal_limit_is_reached(f->limit);
+}
+
+TEST_WITH(only_the_new_pins_of_other_members_cancel_removals, setup_member, teardown_member)
+{
+	static const struct consensus_ops ops = { .sync = read_sync };
+	static struct consensus engine = { &ops };
+	struct version_info version = { .author = { .len = 34, .bytes = { 18, 32, 1 } } };
+	struct fix *f = *state;
+	struct pin pin;
+
+	f->member.consensus = &engine;
+	f->member.members = (struct members *)f; /* cluster_sync only checks that it is set. */
+	have_pins(f, 500);
+	pin_init(&pin);
+	store_fix_pin(&pin, 1, "a \"name\"\n");
+	pin.timestamp = clock_now_s() - NEW_PINS_AGE_S - 1; /* as in a dump */
+	assert_false(cancels(f, NULL, &pin));
+	pin.timestamp = clock_now_s();
+	assert_true(cancels(f, NULL, &pin));
+	assert_false(cancels(f, &pin, &pin));
+	assert_false(cancels(f, &pin, NULL));
+	for (unsigned i = 0; i <= 2; i++) { /* a catch-up, until its last block */
+		blocks_coming = (uint64_t)CATCH_UP_BLOCKS_MIN * (2 - i) / 2;
+		assert_false(cancels(f, NULL, &pin));
+	}
+	blocks_coming = 1;
+	assert_true(cancels(f, NULL, &pin));
+	assert_int_equal(0, version_info_write(&pin, &version));
+	assert_false(cancels(f, NULL, &pin));
+	pin_deinit(&pin);
+}
+
+TEST_WITH(turnover_on_other_members_makes_no_dump, setup_member, teardown_member)
+{
+	struct fix *f = *state;
+
+	have_pins(f, 5000);
+	for (unsigned i = 0; i < 10; i++) {
+		others_remove(f, 300);
+		new_pins_note(&f->member, 300);
+	}
+	assert_false(removal_limit_wants_dump(f->member.removals_by_others));
+	others_remove(f, 501);
+	assert_true(removal_limit_wants_dump(f->member.removals_by_others));
 }
 
 TEST_WITH(steady_removals_without_a_limit_leave_a_dump_each_hour, setup, teardown)

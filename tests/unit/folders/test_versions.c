@@ -173,6 +173,20 @@ VERSIONS_TEST(only_names_of_other_programs_count_for_the_mass_removal_limit)
 	assert_int_equal(0, versions_count_removal(folders, &own, &e));
 }
 
+VERSIONS_TEST(new_versions_cancel_no_removals)
+{
+	const struct cid foreign = version_cid(2);
+	struct err e = { 0 };
+
+	f->max_unpins = 1;
+	open_peer(f);
+	assert_int_equal(0, run(f, foreign_pin("foreign", 2)));
+	assert_int_equal(1, versions_count_removal(folders, &foreign, &e));
+	edit(f, "own", NONE, 1);
+	edit(f, "own", 1, 3);
+	assert_int_equal(-EPERM, versions_count_removal(folders, &foreign, &e));
+}
+
 /* ---- passes ---- */
 
 /* Runs passes until @done. A pass rests for some milliseconds after the one before. */
