@@ -13,6 +13,7 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/pins/pin_status.h"
+#include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/requests.h"
@@ -79,21 +80,27 @@ static void finish(struct status_query *query, int status)
 
 /* ---- the other members ---- */
 
-static void on_value(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
+static bool add_status(void *arg, const struct peerid *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
 	struct status_query *query = arg;
 	struct rpc_pin_info info;
 	struct err e = { 0 };
-	int r = replies_knows(query->replies, &peer->peer)
+	int r = replies_knows(query->replies, peer)
 		    ? rpc_pin_info_decode_state(data, n, &bump, &info, &e)
 		    : rpc_pin_info_decode(data, n, &bump, &info, &e);
 
 	if (r == 0)
-		r = replies_add(query->replies, &peer->peer, &info);
+		r = replies_add(query->replies, peer, &info);
 	if (r < 0)
-		replies_fail(query->replies, &peer->peer, e.code ? e.msg : strerror(-r));
+		replies_fail(query->replies, peer, e.code ? e.msg : strerror(-r));
 	bump_free_all(bump.chunks);
+	return true;
+}
+
+static void on_value(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
+{
+	add_status(arg, &peer->peer, data, n);
 }
 
 static void note_ends(struct status_query *query, const struct fanout_peer *peers, size_t n)
@@ -130,25 +137,40 @@ static bool lists_lost_copies(const struct status_query *query, const struct pee
 	return runs_pinfs;
 }
 
+/* Takes over @peers. @r is the result of filling it. */
+static int ask_to_recover(struct status_query *query, struct buf peers, int r)
+{
+	struct fanout_call call = { .service = "Cluster",
+				    .method = "RecoverAllLocal",
+				    .ms = ANSWER_MS,
+				    .peers = peers,
+				    .value = on_value,
+				    .done = on_done,
+				    .arg = query };
+
+	return fanout_start(query->rq->cluster->fanouts, &call, r);
+}
+
 /* Calls the members for which lists_lost_copies is @with_lost. */
 static void ask_group(struct status_query *query, bool with_lost)
 {
 	const struct peerid *peers = (const void *)query->peers.data;
 	const uint32_t filter =
 	    query->wanted.filter | (with_lost ? status_bit(STATUS_UNEXPECTEDLY_UNPINNED) : 0);
-	bool recovers = query->rq->verb == CLUSTER_RECOVER_ALL;
-	struct fanout_call call = { .service = recovers ? "Cluster" : "PinTracker",
-				    .method = recovers ? "RecoverAllLocal" : "StatusAll",
-				    .ms = ANSWER_MS,
-				    .value = on_value,
-				    .done = on_done,
-				    .arg = query };
-	int r = recovers ? 0 : rpc_filter_encode(filter, &call.argument);
+	struct listing_call call = { .filter = filter,
+				     .ms = ANSWER_MS,
+				     .value = add_status,
+				     .done = on_done,
+				     .arg = query };
+	int r = 0;
 
 	for (size_t i = 1; r == 0 && i < query->peers.len / sizeof(*peers); i++)
 		if (lists_lost_copies(query, &peers[i]) == with_lost)
 			r = buf_append(&call.peers, &peers[i], sizeof(*peers));
-	r = fanout_start(query->rq->cluster->fanouts, &call, r);
+	if (query->rq->verb == CLUSTER_RECOVER_ALL)
+		r = ask_to_recover(query, call.peers, r);
+	else
+		r = listing_start(query->rq->cluster, &call, r);
 	if (r < 0) {
 		query->status = r;
 		on_done(query, NULL, 0);

@@ -12,6 +12,7 @@
 #include "cluster/members/members_json.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
@@ -88,7 +89,7 @@ static int put_error(struct cluster_request *rq, const struct peerid *peer,
 	return r;
 }
 
-static void errors_on_value(void *arg, struct fanout_peer *peer, const uint8_t *data, size_t n)
+static bool errors_on_value(void *arg, const struct peerid *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
 	struct cluster_request *rq = arg;
@@ -98,13 +99,12 @@ static void errors_on_value(void *arg, struct fanout_peer *peer, const uint8_t *
 	struct rpc_pin_info info;
 
 	if (full || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
-	    put_error(rq, &peer->peer, &info) < 0) {
+	    put_error(rq, peer, &info) < 0) {
 		rq->answer.len = before;
 		rq->errors.n_unlisted++;
 	}
 	bump_free_all(bump.chunks);
-	if (missing && full)
-		fanout_enough(peer);
+	return !(missing && full);
 }
 
 /* Returns the text for errors_result.members_json, or NULL if memory is short. */
@@ -177,12 +177,15 @@ void errors_ask_start(struct cluster_request *rq)
 				     ? status_bit(STATUS_PIN_QUEUED) | status_bit(STATUS_PINNING) |
 					   status_bit(STATUS_UNEXPECTEDLY_UNPINNED)
 				     : status_bit(STATUS_UNPIN_ERROR));
-	struct fanout_call call = { "PinTracker", "StatusAll", .done = errors_on_done,
-				    .value = errors_on_value, .arg = rq };
+	struct listing_call call = { .filter = filter,
+				     .omits_unchecked = true,
+				     .value = errors_on_value,
+				     .done = errors_on_done,
+				     .arg = rq };
 	int r;
 
 	ask_add_members(rq->cluster, &call.peers);
-	r = fanout_start(rq->cluster->fanouts, &call, rpc_filter_encode(filter, &call.argument));
+	r = listing_start(rq->cluster, &call, 0);
 	if (r < 0)
 		request_end(rq, r);
 }

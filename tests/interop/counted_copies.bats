@@ -121,6 +121,24 @@ loses_kubo_and_pins() {
 	peers_know 1 2
 	go_start 2
 	ours_start 1
+	direct=$(kubo_add 1 direct)
+	kubo_add 2 direct >/dev/null
+	echo '{"name":"root","mode":"direct"}' >"$(mnt 1)/pins/$direct.json"
+
+	stage "a direct pin counts, although the list of the Go peer has it as lost"
+	wait_for 30 kubo_on 2 "pin/ls?type=direct&arg=$direct"
+	wait_for 30 reports 1 root
+	rest 2 'pins?local=true' | jq -e '[.peer_map[].status] == ["unexpectedly_unpinned"]'
+	for query in '' '?filter=pinned'; do
+		rest 1 "pins$query" | jq -e '[.peer_map[].status] == ["pinned", "pinned"]'
+	done
+
+	stage "a direct pin that its Kubo has lost is missing"
+	kubo_on 2 "pin/rm?arg=$direct"
+	jq -es --arg cid "$direct" 'any(.cid == $cid and .status == "unexpectedly_unpinned")' "$(mnt 1)/status/missing"
+	rm "$(mnt 1)/pins/$direct.json"
+
+	stage "the holder loses its Kubo"
 	loses_kubo
 
 	stage "the holder does not receive a pin"

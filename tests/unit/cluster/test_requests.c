@@ -16,7 +16,9 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/pins/go_peers.h"
 #include "cluster/pins/pin_status.h"
+#include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/requests.h"
@@ -30,6 +32,7 @@
 #include "util/clock.h"
 
 #define SELF 5
+#define GO_PEER 2
 
 /* ---- simulated calls, members and time ---- */
 
@@ -37,9 +40,10 @@ struct gorpc_request {
 	unsigned peer;
 	struct gorpc_handler handler;
 	const char *method;
+	uint32_t filter; /* the argument of StatusAll */
 };
 
-static struct gorpc_request requests[16];
+static struct gorpc_request requests[LISTING_CHECKS_MAX + 2];
 static size_t n_requests;
 static unsigned unreachable; /* one bit per peer */
 static unsigned alive;
@@ -75,7 +79,7 @@ int gorpc_call(struct gorpc *g, const struct peerid *id, const char *service, co
 {
 	if (unreachable & 1u << number(id))
 		return -ENOTCONN;
-	assert_true(n_requests < 16);
+	assert_true(n_requests < ARRAY_LEN(requests));
 	assert_int_equal(strcmp(method, "StatusAll") == 0, streaming);
 	*ret = &requests[n_requests++];
 	**ret = (struct gorpc_request){
@@ -83,6 +87,9 @@ int gorpc_call(struct gorpc *g, const struct peerid *id, const char *service, co
 		.handler = *handler,
 		.method = method,
 	};
+	if (streaming)
+		assert_int_equal(
+		    0, mp_read(&rpc_filter_type, argument, n, NULL, &(*ret)->filter, NULL));
 	return 0;
 }
 
@@ -177,6 +184,11 @@ bool spot_check_facts(const struct cluster *c, const struct peerid *peer, struct
 {
 	*ret = (struct holder_facts){ 0 };
 	return true;
+}
+
+bool go_peers_has(struct cluster *cluster, const struct peerid *id)
+{
+	return number(id) == GO_PEER;
 }
 
 json_t *cluster_graph_json(const struct cluster *c)
@@ -447,6 +459,105 @@ TEST_WITH(a_long_list_of_missing_pins_ends_early_and_is_complete_then, setup, te
 	assert_int_equal(1, left_out);
 	assert_int_equal(1, f->query.rq.errors.n_unlisted);
 	buf_deinit(&value);
+}
+
+/* ---- direct pins, which a Go peer lists as unexpectedly_unpinned ---- */
+
+/* Lets the Go peer list the pin @times times as lost, and the other member list nothing. */
+static void list_as_lost(struct fix *f, unsigned times)
+{
+	const struct gorpc_result ok = { .text = "" };
+	struct rpc_pin_info lost = pinned;
+	struct buf value = BUF_INIT(0);
+
+	lost.status = STATUS_UNEXPECTEDLY_UNPINNED;
+	assert_int_equal(0, rpc_pin_info_encode(&lost, &value));
+	for (unsigned i = 0; i < times; i++)
+		requests[0].handler.value(requests[0].handler.arg, value.data, value.len);
+	buf_deinit(&value);
+	for (unsigned i = 0; i < 2; i++)
+		requests[i].handler.done(requests[i].handler.arg, &ok);
+}
+
+static void begin_missing(struct fix *f, int32_t max_depth)
+{
+	f->pin.max_depth = max_depth;
+	store_pin(f);
+	f->query.rq = (struct cluster_request){ .cluster = &f->c, .verb = CLUSTER_MISSING };
+	ended = 1;
+	missing_ask_start(&f->query.rq);
+}
+
+static void assert_missing(struct fix *f, const char *status)
+{
+	assert_int_equal(0, ended);
+	assert_int_equal(0, buf_terminate(&f->query.rq.answer));
+	assert_non_null(strstr((char *)f->query.rq.answer.data, status));
+}
+
+TEST_WITH(direct_pins_that_a_go_peer_has_are_not_missing_however_many_they_are, setup, teardown)
+{
+	struct fix *f = *state;
+
+	begin_missing(f, PIN_DEPTH_DIRECT);
+	list_as_lost(f, LISTING_CHECKS_MAX + 1);
+	for (size_t i = 2; i < n_requests; i++) {
+		assert_true(n_requests - i <= 16);
+		answer(i, &pinned);
+	}
+	assert_int_equal(2 + LISTING_CHECKS_MAX, n_requests);
+	assert_int_equal(0, ended);
+	assert_int_equal(0, f->query.rq.answer.len);
+}
+
+TEST_WITH(a_direct_pin_that_a_go_peer_has_lost_is_missing, setup, teardown)
+{
+	struct rpc_pin_info lost = pinned;
+	struct fix *f = *state;
+
+	begin_missing(f, PIN_DEPTH_DIRECT);
+	list_as_lost(f, 1);
+	lost.status = STATUS_UNEXPECTEDLY_UNPINNED;
+	answer(2, &lost);
+	assert_missing(f, "unexpectedly_unpinned");
+}
+
+TEST_WITH(a_go_peer_that_does_not_answer_about_a_direct_pin_is_reported, setup, teardown)
+{
+	struct fix *f = *state;
+
+	begin_missing(f, PIN_DEPTH_DIRECT);
+	list_as_lost(f, 1);
+	fail_call(2, -ECONNRESET, 0, "reset");
+	assert_missing(f, "cluster_error");
+}
+
+TEST_WITH(the_list_of_a_go_peer_is_right_about_a_recursive_pin, setup, teardown)
+{
+	struct fix *f = *state;
+
+	begin_missing(f, PIN_DEPTH_RECURSIVE);
+	list_as_lost(f, 1);
+	assert_missing(f, "unexpectedly_unpinned");
+}
+
+TEST_WITH(a_list_of_pinned_pins_has_the_direct_pins_of_a_go_peer, setup, teardown)
+{
+	struct fix *f = *state;
+
+	f->pin.max_depth = PIN_DEPTH_DIRECT;
+	store_pin(f);
+	f->c.opt.loop = &f->s.loop;
+	f->query.rq = (struct cluster_request){ .cluster = &f->c,
+						.statuses.filter = status_bit(STATUS_PINNED) };
+	ended = 1;
+	replies_ask_start(&f->query.rq);
+	assert_true(requests[0].filter & status_bit(STATUS_UNEXPECTEDLY_UNPINNED));
+	list_as_lost(f, 1);
+	answer(2, &pinned);
+	while (ended == 1)
+		uv_run(&f->s.loop, UV_RUN_ONCE);
+	assert_replies(f, "2 pinned |");
 }
 
 /* ---- retries ---- */
