@@ -320,15 +320,15 @@ struct tracker_recovery {
 	bool unpins;     /* A failed unpin of @cid was queued again. */
 };
 
-/* Retries the pin or unpin of @cid if it has failed. If the status is `pinned`, checks that Kubo
- * still has the pin. Unlike tracker_recover, this function leaves any other pin alone, and calls
- * recovery->done at the end. The retry is queued even while Kubo is unavailable. Returns 0, or
- * -ECANCELED if the tracker is closing. */
+/* Retries the pin or unpin of @cid if it has failed, or waits for a further turn (core/ops.h). If
+ * the status is `pinned`, checks that Kubo still has the pin. Unlike tracker_recover, this function
+ * leaves any other pin alone, and calls recovery->done at the end. The retry is queued even while
+ * Kubo is unavailable. Returns 0, or -ECANCELED if the tracker is closing. */
 int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
 			struct tracker_recovery *recovery);
 
-/* Queues all failed pins again, even while Kubo is unavailable, and then requests a round. Returns
- * 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
+/* Queues all failed pins again like new ones, even while Kubo is unavailable, and then requests a
+ * round. Returns 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
 int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recovery);
 
 /* ---- handover copies ---- */

@@ -490,12 +490,17 @@ bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
 	       all >= tracker->ops.slots * (stalled > 0 ? CALLS_PER_SLOT : 1);
 }
 
-/* A turn lasts TURN_MS, times four for each failed attempt. The later lane counts at least one. */
+/* A turn lasts TURN_MS, times four for each earlier attempt. The later lane counts at least one. In
+ * the other lanes, they count only while content arrives, so that requested retries delay no new
+ * pins. */
 static bool has_had_turn(const struct op *op)
 {
-	unsigned least = op->lane == LANE_LATER,
-		 times = op->attempts > least ? op->attempts : least;
+	unsigned times = op->attempts;
 
+	if (op->lane == LANE_LATER && times == 0)
+		times = 1;
+	else if (op->lane != LANE_LATER && op->progress != PROGRESS_FETCHING)
+		times = 0;
 	return is_stalled_for(op, (int64_t)TURN_MS << (times < 10 ? 2 * times : 20));
 }
 

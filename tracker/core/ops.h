@@ -10,12 +10,12 @@
  * lane. A pin's *turn* is the time for which it may run without progress before it has to yield to
  * other pins.
  *
- *   - The first lane is for first attempts. Their turn is two seconds, or ten once content has
- *     arrived.
- *   - The later lane is for pins whose first turn is over, and for retries. A turn is about eight
- *     seconds. It is four times as long after the pin's second failed attempt, and grows fourfold
- *     again with each further one. Once Kubo finds some of a pin's content, the pin returns to the
- *     first lane.
+ *   - The first lane is for first attempts, and for retries that a user has requested. Their turn
+ *     is two seconds, or at least ten once content has arrived.
+ *   - The later lane is for pins whose first turn is over, and for automatic retries. A turn is
+ *     about eight seconds. It is four times as long after the pin's second attempt, and grows
+ *     fourfold again with each further one. Once Kubo finds some of a pin's content, the pin
+ *     returns to the first lane.
  *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
  *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
  *     of each new pin, which takes a millisecond. If Kubo has the block, the pin runs in this lane.
@@ -30,10 +30,9 @@
  *   - As many of its calls are receiving content as it has slots.
  *
  * A pin whose turn is over moves to the later lane, unless that lane is full. If the later lane and
- * the pin's current lane are both full, the pin is *preempted*: its call is cancelled. If this was
- * the pin's first attempt, the pin is queued again without the status pin_error, since it should
- * not fail merely because other pins are waiting. Any further attempt that is preempted counts as
- * failed.
+ * the pin's current lane are both full, the pin is *preempted*: its call is cancelled. The pin is
+ * queued again without the status pin_error, since it must not fail merely because other pins are
+ * waiting. So it fails only when one of its turns has lasted pin_timeout.
  *
  * The number of slots starts at the setting concurrent_pins. It is halved when a pin/ls or pin/rm
  * times out, or when a pin/ls takes over a second and four times as long as usual. This happens at
@@ -174,7 +173,7 @@ struct op {
 	struct cid neighbour; /* The version before it in its backlog, if any: a likely base. */
 	int64_t damaged_ns;   /* check_record.damaged_ns when the operation was created. */
 	uint64_t disk_epoch;  /* sync_failure_epoch at that time. */
-	uint32_t attempts;    /* The number of failed attempts, for OP_PIN and OP_HANDOVER. */
+	uint32_t attempts;    /* The failed and preempted attempts, for OP_PIN and OP_HANDOVER. */
 	bool is_retry;        /* The stored status is pin_error, and stays so during the attempt. */
 	/* The copy that an OP_HANDOVER checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;

@@ -182,7 +182,7 @@ static int requeue_row(struct store_txn *txn, uint64_t serial, enum pin_state fr
 }
 
 static int requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
-		   bool is_urgent)
+		   enum requeue_place place)
 {
 	struct status_row row;
 	struct pin_row pin;
@@ -194,9 +194,11 @@ static int requeue(struct store_txn *txn, const struct tracker *tracker, uint64_
 	from = pin_state_of(&row);
 	row.was_pinned = status_was_pinned(&row);
 	row.status = STATUS_PIN_QUEUED;
-	row.rank = is_urgent ? 0 : rank_of(tracker, &row, &pin);
+	row.rank = place == REQUEUE_FIRST ? 0 : rank_of(tracker, &row, &pin);
+	if (place == REQUEUE_AS_NEW)
+		row.rank &= RANK_LATE;
 	row.since_ns = clock_now_ns();
-	if (is_urgent || row.attempts == 0)
+	if (place == REQUEUE_FIRST || row.attempts == 0)
 		row.error_len = 0;
 	return requeue_row(txn, serial, from, &row);
 }
@@ -212,7 +214,7 @@ static bool is_kubo_up(struct tracker *tracker)
 }
 
 int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t serial,
-		      bool is_urgent)
+		      enum requeue_place place)
 {
 	struct status_row status;
 	struct pin_row pin;
@@ -224,7 +226,7 @@ int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t s
 	if (r == 0 && pin_state_of(&status) == PIN_STATE_REMOTE && is_kubo_up(tracker) &&
 	    cid_from_bytes(pin.cid, pin.cid_len, &cid, NULL) == 0)
 		r = unpin_assume_pinned(txn, &cid);
-	return r < 0 ? r : requeue(txn, tracker, serial, is_urgent);
+	return r < 0 ? r : requeue(txn, tracker, serial, place);
 }
 
 int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial)
@@ -240,7 +242,7 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 	if (from == PIN_STATE_RETRYING)
 		return 0;
 	if (from != PIN_STATE_FAILED)
-		return requeue(txn, tracker, serial, false);
+		return requeue(txn, tracker, serial, REQUEUE_AS_USUAL);
 	row.rank = rank_of(tracker, &row, &pin) | RANK_FAILED;
 	return requeue_row(txn, serial, from, &row);
 }

@@ -105,10 +105,17 @@ bool pin_state_is_direct(const struct pin_row *row, struct pin *pin);
  * doubles with each further failure, up to pin_recover_interval. */
 int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts);
 
-/* Queues the pin @serial, whatever its present state is. With @is_urgent, the pin gets the highest
- * priority; otherwise its age and its number of attempts determine the priority. */
+/* Where a pin is queued again. Except for REQUEUE_FIRST, its age and its number of attempts
+ * determine its priority there. */
+enum requeue_place {
+	REQUEUE_FIRST,    /* It gets the highest priority. */
+	REQUEUE_AS_NEW,   /* It joins the first attempts. */
+	REQUEUE_AS_USUAL, /* It joins the retries if it has had an attempt. */
+};
+
+/* Queues the pin @serial at @place, in any present state. */
 int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t serial,
-		      bool is_urgent);
+		      enum requeue_place place);
 
 /* Makes the next attempt of a pin due. A failed pin keeps its status and error text until that
  * attempt ends; any other pin is queued. */

@@ -60,7 +60,7 @@ static int save_error(struct store_txn *txn, struct op *op, const struct status_
 	row.retry_s = clock_now_s() + pin_state_retry_delay_s(op->tracker, row.attempts);
 	r = put_state(txn, op, old, &row);
 	return r == 0 && op->holes.is_repeated
-		   ? pin_state_requeue(txn, op->tracker, op->serial, true)
+		   ? pin_state_requeue(txn, op->tracker, op->serial, REQUEUE_FIRST)
 		   : r;
 }
 
@@ -242,7 +242,7 @@ static int requeue_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 	if (r == 0 && !want_is_here(op->want))
 		op->requeues_pin = want_is_here(pin_state_want(op->tracker, &row, pin));
 	if (r == 0 && op->requeues_pin)
-		r = pin_state_requeue(txn, op->tracker, row.serial, true);
+		r = pin_state_requeue(txn, op->tracker, row.serial, REQUEUE_FIRST);
 	return r == -ENOENT ? 0 : r;
 }
 

@@ -228,7 +228,8 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 		return pin_state_retry(txn, tracker, serial);
 	if (r < 0 || status.status != STATUS_PINNED)
 		return r < 0 ? r : pin_state_mark_unchecked(txn, serial);
-	r = error ? fail_pin(txn, serial, error) : pin_state_requeue(txn, tracker, serial, false);
+	r = error ? fail_pin(txn, serial, error)
+		  : pin_state_requeue(txn, tracker, serial, REQUEUE_AS_USUAL);
 	return r < 0 ? r : buf_append(changed, &serial, sizeof(serial));
 }
 

@@ -101,6 +101,13 @@ static void end_unanswered(struct op *op, const struct err *why)
 	runtime_unref(tracker);
 }
 
+/* A preempted pin has not had pin_timeout, so it has not failed. Its next turn is longer. */
+static void end_turn(struct op *op, const struct err *why)
+{
+	op->attempts++;
+	end_attempt(op, STATUS_PIN_QUEUED, why->msg);
+}
+
 static void fail_attempt(struct op *op, int status, const struct err *e)
 {
 	struct err why = { 0 };
@@ -119,8 +126,8 @@ static void fail_attempt(struct op *op, int status, const struct err *e)
 		ops_adapt_slots(op->tracker, status);
 	if (!op->is_obsolete && (kubo_monitor_is_connection_error(status) || status == -ETIMEDOUT))
 		end_unanswered(op, &why);
-	else if (op->interrupt == INTERRUPT_PREEMPT && op->kind == OP_PIN && op->attempts++ == 0)
-		end_attempt(op, STATUS_PIN_QUEUED, why.msg);
+	else if (op->interrupt == INTERRUPT_PREEMPT && op->kind == OP_PIN && !op->is_retry)
+		end_turn(op, &why);
 	else
 		end_attempt(op, op_failure_status(op), why.msg);
 }

@@ -26,8 +26,7 @@
  *          pin is queued again.
  *       3. Otherwise the attempt has failed.
  *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
- *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
- *     failed.
+ *     (ops.h). The pin is queued again, unless it has the status pin_error already.
  *   - Kubo returns an error, or has no space (admission.h): the attempt has failed.
  *   - Blocks are missing or bad: the attempt fetches and checks all others, and fails with a
  *     partial copy (partial.h). Its retries skip step 3 if this peer has had all the holes. If the

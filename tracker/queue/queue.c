@@ -585,10 +585,11 @@ static int recover_cid(struct store_txn *txn, struct store_batch *batch)
 		if (status.status == STATUS_PINNED)
 			recovery->pinned = pin.serial;
 		else if (recovery->any || status.status == STATUS_PIN_ERROR ||
-			 status.status == STATUS_UNEXPECTEDLY_UNPINNED)
+			 status.status == STATUS_UNEXPECTEDLY_UNPINNED ||
+			 (status.status == STATUS_PIN_QUEUED && (status.rank & RANK_FAILED)))
 			recovery->queued = pin.serial;
 		return recovery->queued
-			   ? pin_state_requeue(txn, recovery->tracker, pin.serial, true)
+			   ? pin_state_requeue(txn, recovery->tracker, pin.serial, REQUEUE_FIRST)
 			   : 0;
 	}
 	if (r == -ENOENT)

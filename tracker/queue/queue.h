@@ -5,18 +5,19 @@
  * concurrency limits (ops.h). While these limits allow, the queue starts, in this order:
  *
  *   - Unpins, and checks of handover copies (content that stays here until its new holders have
- * it).
+ *     it).
  *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
- *     with Kubo (reconcile.h). The versions of one folder are taken one at a time.
+ *     with Kubo (reconcile.h). Retries that a user has requested count as first attempts. The
+ *     versions of one folder are taken one at a time.
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
  *   - Retries: first those of rank 2, then those of rank 3. Within a rank, the queue visits the
  *     pins in round-robin order. A failed pin gets rank 2 if it is younger than the setting
  *     priority_pin_max_age, and has had at most priority_pin_max_retries attempts. Otherwise it
- *     gets rank 3. A retry is due after pin_state_retry_delay_s, or at once if a user or the
- *     tracker requests it.
+ *     gets rank 3. A retry is due after pin_state_retry_delay_s, or at once if the tracker requests
+ *     it. Preempted pins (ops.h) have rank 2.
  *   - The earlier versions of folders that have yet to be fetched or checked (backlog.h).
  *
  * The tracker unpins only the CIDs in the store's list of unpins, normally 0.5 s after their

@@ -16,7 +16,7 @@ static int retry_one(struct store_txn *txn, struct round *round, uint64_t serial
 
 	if (round->only_reads)
 		return NEEDS_WRITE;
-	r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, false)
+	r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, REQUEUE_AS_NEW)
 			    : pin_state_retry(txn, round->tracker, serial);
 	/* without a request, pins in error keep their state until the attempt ends */
 	if (r == 0 && (round->recovery || round->step == STEP_MISSING))
@@ -42,7 +42,7 @@ static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial
 	if (round->only_reads)
 		return NEEDS_WRITE;
 	round->changed[round->n_changed++] = serial;
-	return pin_state_requeue(txn, round->tracker, serial, false);
+	return pin_state_requeue(txn, round->tracker, serial, REQUEUE_AS_USUAL);
 }
 
 static int classify_one(struct store_txn *txn, struct round *round, uint64_t serial)

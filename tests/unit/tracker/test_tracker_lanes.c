@@ -171,8 +171,7 @@ TEST_WITH(content_that_kubo_has_passes_a_long_queue_without_content, fix_setup, 
 	assert_in_range(f->changed[STATUS_PINNING], ARRAY_LEN(serials), 100);
 }
 
-TEST_WITH(a_search_that_ends_for_others_says_why_and_is_an_error_the_next_time, fix_setup,
-	  fix_teardown)
+TEST_WITH(a_pin_that_yields_to_others_says_why_and_does_not_fail, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
 	struct status_row row;
@@ -190,16 +189,109 @@ TEST_WITH(a_search_that_ends_for_others_says_why_and_is_an_error_the_next_time, 
 	assert_int_equal(1, row.attempts);
 	assert_non_null(
 	    strstr(f->error, "content not found within 2 s; retrying later with a longer timeout"));
-	assert_in_range(seconds_until(f, serial, STATUS_PIN_ERROR), 4, 30);
-	row = fix_status(f, serial);
-	assert_int_equal(2, row.attempts);
-	/* 8 s, or longer if many searches are to end at once */
+	while (fix_status(f, serial).attempts < 3)
+		pass(f, 1);
 	assert_non_null(strstr(f->error, "; retrying later with a longer timeout"));
 	assert_null(strstr(f->error, "content not found within 2 s"));
-	pass(f, 60); /* during the retry it stays in error, with the reason */
-	row = fix_status(f, serial);
-	assert_int_equal(STATUS_PIN_ERROR, row.status);
-	assert_true(row.error_len > 0);
+	assert_int_equal(0, f->changed[STATUS_PIN_ERROR]);
+}
+
+/* Ends the fetches that have had no progress for pin_timeout, as the real client does. */
+static void pass_with_timeouts(struct fix *f)
+{
+	pass(f, 1);
+	list_each_entry (const struct op, op, &f->t->ops.running, link)
+		if (op->state == OP_PINNING &&
+		    fix_mono_ms - op->progress_ms >= f->kubo_config.pin_timeout_ms)
+			kubo_fake_time_out(op->call);
+	settle(f);
+}
+
+static void fail_missing(struct fix *f, unsigned n)
+{
+	f->kubo_config.pin_timeout_ms = 10000;
+	add_missing(f, n);
+	for (unsigned s = 0; s < 1000 && fix_count(f, STATUS_PIN_ERROR) < n; s++)
+		pass_with_timeouts(f);
+	assert_int_equal(n, fix_count(f, STATUS_PIN_ERROR));
+}
+
+TEST_WITH(a_pin_fails_when_one_turn_has_lasted_pin_timeout, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct status_place place = { 0 };
+	struct store_txn *txn;
+	struct status_row row;
+
+	begin(f);
+	fail_missing(f, 100);
+	txn = store_fix_read(&f->s);
+	assert_int_equal(0, status_next(txn, STATUS_PIN_ERROR, &place));
+	assert_int_equal(0, status_get(txn, place.serial, &row));
+	assert_non_null(memmem(row.error, row.error_len, "within 10 s", 11));
+	store_read_end(txn);
+}
+
+static void on_recovered(struct tracker_recovery *recovery, int status)
+{
+	assert_int_equal(0, status);
+}
+
+static void provide(struct fix *f, unsigned i, struct cid *ret)
+{
+	store_fix_cid(i, ret);
+	kubo_fake_mute(f->kubo, ret, false);
+}
+
+TEST_WITH(a_requested_retry_starts_at_once_while_its_pin_waits_for_a_turn, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct tracker_recovery recovery = { .done = on_recovered };
+	uint64_t serial = 0;
+	struct cid cid;
+
+	begin(f);
+	mute(f, 0, 200);
+	for (unsigned i = 0; i < 200; i++) {
+		const uint64_t added = fix_add(f, i);
+
+		serial = i == 40 ? added : serial;
+	}
+	first_attempt(f, serial);
+	while (tracker_pinning(f->t, serial))
+		pass(f, 1);
+	provide(f, 40, &cid);
+	assert_int_equal(0, tracker_recover_cid(f->t, &cid, &recovery));
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 1);
+}
+
+TEST_WITH(a_retry_of_all_failed_pins_passes_the_pins_that_wait_for_a_turn, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct tracker_recovery recovery = { .done = on_recovered };
+	uint64_t serial;
+
+	begin(f);
+	add_missing(f, 200);
+	pass(f, 20);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, -EREMOTEIO, "the disk is away");
+	serial = fix_add(f, 200);
+	seconds_until(f, serial, STATUS_PIN_ERROR);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, 0, NULL);
+	assert_int_equal(0, tracker_recover_all(f->t, &recovery));
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 1);
+}
+
+TEST_WITH(requested_retries_without_content_delay_no_new_pin, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct tracker_recovery recovery = { .done = on_recovered };
+
+	begin(f);
+	fail_missing(f, 100);
+	assert_int_equal(0, tracker_recover_all(f->t, &recovery));
+	pass(f, 3);
+	assert_in_range(seconds_until(f, fix_add(f, 100), STATUS_PINNED), 0, 3);
 }
 
 /* The first check of the copy fails, and the next one ends for other pins. */
@@ -292,9 +384,7 @@ TEST_WITH(failed_pins_do_not_delay_new_ones_after_a_garbage_collection, fix_setu
 	uint64_t serial;
 
 	begin(f);
-	add_missing(f, 100);
-	while (fix_count(f, STATUS_PIN_ERROR) < 100)
-		pass(f, 1);
+	fail_missing(f, 100);
 	kubo_fake_collect(f->kubo, true);
 	pass(f, 5);
 	assert_int_equal(1, kubo_fake_open(f->kubo)); /* for the end of the collection */
