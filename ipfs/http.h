@@ -16,8 +16,8 @@
 
 #include "util/err.h"
 
-/* The number of idle connections that are kept for reuse. */
-#define HTTP_CACHED_CONNECTIONS 16
+/* The number of idle connections that are kept for reuse. Many small pins use about 100 at once. */
+#define HTTP_CACHED_CONNECTIONS 128
 /* The size of the buffer for Kubo's error message in the HTTP trailer X-Stream-Error. */
 #define HTTP_STREAM_ERROR_MAX 256
 

@@ -19,14 +19,14 @@ static void on_work(uv_timer_t *timer)
 {
 	struct tracker *tracker = timer->data;
 
-	results_commit(tracker);
+	attempt_continue_checks(tracker);
 	restore_pins_continue(tracker);
 	partial_summarize(tracker);
 	partial_pin_continue(tracker);
 	queue_start_next(tracker);
 	repair_continue(tracker);
 	leftovers_continue(tracker);
-	results_commit(tracker); /* pins that ended without a call to Kubo */
+	results_commit(tracker); /* It waits for further results if operations have just begun. */
 }
 
 static void interrupt_stalled_pins(struct tracker *tracker)
@@ -245,6 +245,8 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	tracker->closed_arg = arg;
 	list_each_entry_safe (struct op, op, &tracker->ops.running, link)
 		op_cancel(op);
+	attempt_continue_checks(tracker);
+	results_start_sync(tracker);
 	sources_stop(tracker);
 	partial_pin_cancel(tracker);
 	scrub_stop(tracker);

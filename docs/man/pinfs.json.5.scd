@@ -220,6 +220,11 @@ This section controls how the peer makes Kubo follow the pinset. The prefix is
 	retries and stalled pins, and local work such as unpins. It makes fewer
 	while Kubo is slow, and up to 8 times as many while some stall.
 
+	From 10 on, it also runs up to 8 times as many new pins while they end
+	within a second, as small ones do. The value then limits the longer
+	downloads, and the checks that hash content. To spare a weak Kubo, choose a
+	value below 10.
+
 *priority_pin_max_age* = "24h0m0s", *priority_pin_max_retries* = 5; above 0
 	A failed pin that is older, or was tried more often, is retried after the
 	others.
@@ -260,7 +265,9 @@ This section describes the connection to Kubo. The prefix is
 *pin_timeout* = "2m0s"; from 0 up
 	A pin call fails after this time without progress. If many pins wait for
 	missing content, the first attempt gets 2 seconds, and each further one four
-	times as long, up to this value.
+	times as long, up to this value. A pin stays queued until one attempt has
+	had the whole time, so thousands of CIDs that nobody has take hours to
+	fail. New pins and requested retries start at once all the same.
 
 *unpin_timeout* = "3h0m0s", *repogc_timeout* = "24h0m0s"; from 0 up
 	These are the time limits for unpin calls and for garbage collection. A

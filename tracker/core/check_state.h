@@ -30,6 +30,8 @@ struct copy_check {
 	struct walk_base base;
 	struct walk_position resume;
 	kubo_progress progress; /* It gets this struct as its argument, and may be NULL. */
+	/* If this is set, it is called after each sync, and the check waits for copy_check_read. */
+	void (*synced)(struct copy_check *check);
 	/* Reports the end, never inside copy_check_start. @status is 0, -EIO if @result has bad
 	 * blocks or @has_failed_sync is set, -ENOSPC, or an error of a call to Kubo. */
 	void (*done)(struct copy_check *check, int status, const struct err *e);

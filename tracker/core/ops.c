@@ -15,6 +15,11 @@
 #define STALL_FETCHING_MS 10000 /* Replaces STALL_MS once content arrives, for slow sources. */
 #define RATE_MS 5000            /* The rate of a transfer is an average over about this time. */
 #define SLOW_MS 1000            /* A pin/ls that takes longer can mean that Kubo is overloaded. */
+/* With a lower concurrent_pins, the operator wants to spare Kubo, so no lane runs further calls for
+ * quick pins. It is the default of that setting. */
+#define WIDENING_MIN_PINS 10
+#define WIDENING_STEP 2        /* Each quick pin adds this many calls to the first lane. */
+#define WAITING_CHECKS_MAX 128 /* This many checks of a lane can wait without a slot. */
 /* The pins of tracker_note_awaited count for this time. */
 #define AWAITED_MS 120000
 
@@ -139,6 +144,7 @@ struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, c
 	op->tracker = tracker;
 	op->kind = kind;
 	op->serial = serial;
+	op->began_ms = clock_mono_ms();
 	pthread_mutex_lock(&tracker->lock);
 	list_add_tail(&tracker->ops.all, &op->item);
 	pthread_mutex_unlock(&tracker->lock);
@@ -392,10 +398,30 @@ bool ops_have_stalled_pin(const struct tracker *tracker)
 	return false;
 }
 
+bool op_is_young(const struct op *op)
+{
+	return clock_mono_ms() - op->began_ms < STALL_MS;
+}
+
+/* Returns whether the check of @op waits for a sync of Kubo's disk, or after that for a slot. */
+static bool is_waiting_check(const struct op *op)
+{
+	return op->state == OP_VERIFYING && !op->call && !op->check.call && !op->check.lock_call;
+}
+
+/* Users wait for versions of files/, and few of these run at once. */
+bool ops_expect_results(const struct tracker *tracker)
+{
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		if (op->folder == 0 && !is_waiting_check(op) && op_is_young(op))
+			return true;
+	return false;
+}
+
 bool ops_wait_for_content(const struct tracker *tracker)
 {
 	list_each_entry (const struct op, op, &tracker->ops.running, link)
-		if (op->state == OP_VERIFYING ||
+		if ((op->state == OP_VERIFYING && !is_waiting_check(op) && !op_is_young(op)) ||
 		    (op->state == OP_PINNING &&
 		     (op->progress == PROGRESS_FETCHING || op_is_stalled(op))))
 			return true;
@@ -473,21 +499,85 @@ void ops_note_latency(struct tracker *tracker, int64_t ms)
 	tracker->ops.usual_ms += (ms - tracker->ops.usual_ms) / 8;
 }
 
-bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
+static bool may_widen(const struct tracker *tracker)
 {
-	unsigned all = 0, stalled = 0, progressing = 0;
+	return tracker->opt.config->concurrent_pins >= WIDENING_MIN_PINS;
+}
+
+static unsigned extra_calls(const struct tracker_ops *ops)
+{
+	const unsigned most = (CALLS_PER_SLOT - 1) * ops->slots;
+
+	if (clock_mono_ms() - ops->widened_ms >= STALL_MS)
+		return 0;
+	return ops->extra_calls < most ? ops->extra_calls : most;
+}
+
+void ops_adapt_width(const struct op *op)
+{
+	struct tracker_ops *ops = &op->tracker->ops;
+
+	ops->extra_calls = extra_calls(ops);
+	if (!op_is_young(op)) {
+		ops->extra_calls -= ops->extra_calls > 0;
+	} else if (may_widen(op->tracker) &&
+		   (ops->extra_calls > 0 || ops_lane_is_full(op->tracker, LANE_FIRST))) {
+		ops->extra_calls += WIDENING_STEP;
+		ops->widened_ms = clock_mono_ms();
+	}
+}
+
+/* The operations that run in one lane. */
+struct lane_load {
+	unsigned n_active; /* The waiting checks count separately. */
+	unsigned n_waiting_checks;
+	/* These three are among the active ones. */
+	unsigned n_stalled, n_receiving, n_checking;
+};
+
+static struct lane_load load_of(const struct tracker *tracker, enum lane lane)
+{
+	struct lane_load load = { 0 };
 
 	list_each_entry (const struct op, op, &tracker->ops.running, link) {
 		if (op->lane != lane)
 			continue;
-		all++;
+		if (is_waiting_check(op)) {
+			load.n_waiting_checks++;
+			continue;
+		}
+		load.n_active++;
 		if (op_is_stalled(op))
-			stalled++;
+			load.n_stalled++;
 		else
-			progressing += op->progress == PROGRESS_FETCHING;
+			load.n_receiving += op->progress == PROGRESS_FETCHING;
+		load.n_checking += op->state == OP_VERIFYING;
 	}
-	return progressing >= tracker->ops.slots ||
-	       all >= tracker->ops.slots * (stalled > 0 ? CALLS_PER_SLOT : 1);
+	return load;
+}
+
+bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
+{
+	const struct tracker_ops *ops = &tracker->ops;
+	const struct lane_load load = load_of(tracker, lane);
+	const unsigned exempt = may_widen(tracker) ? WAITING_CHECKS_MAX : 0;
+	unsigned n_calls = load.n_active, most = ops->slots;
+
+	if (load.n_waiting_checks > exempt)
+		n_calls += load.n_waiting_checks - exempt;
+	if (load.n_stalled > 0)
+		most *= CALLS_PER_SLOT;
+	else if (lane == LANE_FIRST)
+		most += extra_calls(ops);
+	return load.n_receiving >= ops->slots || n_calls >= most;
+}
+
+unsigned ops_free_check_slots(const struct tracker *tracker, enum lane lane)
+{
+	const struct lane_load load = load_of(tracker, lane);
+	const unsigned most = tracker->ops.slots * (load.n_stalled > 0 ? CALLS_PER_SLOT : 1);
+
+	return most > load.n_checking ? most - load.n_checking : 0;
 }
 
 /* A turn lasts TURN_MS, times four for each earlier attempt. The later lane counts at least one. In

@@ -25,9 +25,17 @@
  * received content before. A lane has a number of *slots*. Stalled calls must not occupy all of
  * them, so a lane with a stalled call may run several calls per slot. The lane is *full*, so that
  * no further operation starts in it, in each of these cases:
- *   - None of its calls is stalled, and it runs one call per slot.
+ *   - None of its calls is stalled, and it runs one call per slot, plus its extra calls.
  *   - Some of its calls are stalled, and it runs eight calls per slot.
  *   - As many of its calls are receiving content as it has slots.
+ *
+ * Small pins spend their time waiting, for a round trip to the source or for a sync of Kubo's disk.
+ * So two rules let more of them run, unless concurrent_pins is below its default of 10:
+ *   - An operation is *young* for 0.9 s. Each pin that Kubo finishes while it is young adds two
+ *     *extra calls* to the first lane, up to eight calls per slot in all. A slower pin takes one
+ *     back, and 0.9 s without a quick pin end them all.
+ *   - Up to 128 checks of a lane hold no slot while they wait for a sync. After the sync, they
+ *     begin one per slot, or eight while a call is stalled. Extra calls do not raise that limit.
  *
  * A pin whose turn is over moves to the later lane, unless that lane is full. If the later lane and
  * the pin's current lane are both full, the pin is *preempted*: its call is cancelled. The pin is
@@ -93,7 +101,8 @@ enum op_progress {
 enum lane {
 	LANE_LOCAL, /* For calls that need no other IPFS node. */
 	LANE_FIRST, /* For first attempts, and for pins that are receiving content. */
-	LANE_LATER  /* For retries, and for pins whose content was not found quickly. */
+	LANE_LATER, /* For retries, and for pins whose content was not found quickly. */
+	LANE_NR
 };
 
 /* How the free space of Kubo's disk limits the fetch of a pin. */
@@ -203,6 +212,7 @@ struct op {
 	bool is_verified;   /* A check has found the copy whole. */
 	/* The check of the copy. Its base is that of the fetch too. */
 	struct copy_check check;
+	bool check_needs_slot; /* The check has had its sync, and waits for a slot. */
 	struct op_holes holes;
 	/* The pin was changed or removed, or the tracker is closing, so the result is
 	 * not needed. */
@@ -214,6 +224,8 @@ struct op {
 	enum op_progress progress;
 	/* The monotonic time of the last progress, or of the start of the current call. */
 	int64_t progress_ms;
+	/* The monotonic time at which the operation was created, or its check has begun to read. */
+	int64_t began_ms;
 	struct op_room room;
 	/* The progress that users see, and when its rate was measured. tracker.lock protects these.
 	 */
@@ -240,9 +252,11 @@ struct tracker_ops {
 	struct list running, unanswered, finished;
 	unsigned n_uncommitted; /* The number of operations in OP_FINISHED or OP_COMMITTING. */
 
-	unsigned slots;    /* The current number of slots in each lane. */
-	int64_t usual_ms;  /* The moving average of the duration of a pin/ls call. */
-	int64_t halved_ms; /* The monotonic time at which @slots was last halved. */
+	unsigned slots;       /* The current number of slots in each lane. */
+	unsigned extra_calls; /* Quick pins have added these calls to the first lane. */
+	int64_t widened_ms;   /* The monotonic time at which a quick pin last did that. */
+	int64_t usual_ms;     /* The moving average of the duration of a pin/ls call. */
+	int64_t halved_ms;    /* The monotonic time at which @slots was last halved. */
 
 	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
 	 * tracker.lock protects them. */
@@ -356,15 +370,28 @@ bool op_is_stalled_pin(const struct op *op);
 /* Returns whether op_is_stalled_pin is true for any operation. */
 bool ops_have_stalled_pin(const struct tracker *tracker);
 
-/* Returns whether an operation may keep its slot for long: it is checking a copy, or it is in
- * OP_PINNING and fetching or stalled, which indicates that it needs blocks that Kubo does not have.
- */
+/* Returns whether @op, or the reading of its check, has begun less than 0.9 s ago. */
+bool op_is_young(const struct op *op);
+
+/* Returns whether an operation on an ordinary pin is young and has a call, so that a further result
+ * is likely to follow soon. */
+bool ops_expect_results(const struct tracker *tracker);
+
+/* Returns whether an operation may keep its slot for long: its check is reading and is no longer
+ * young, or it is in OP_PINNING and fetching or stalled, which indicates that it needs blocks that
+ * Kubo does not have. */
 bool ops_wait_for_content(const struct tracker *tracker);
 
 /* ---- lanes ---- */
 
 /* Returns whether @lane has no slot for another operation. */
 bool ops_lane_is_full(const struct tracker *tracker, enum lane lane);
+
+/* Returns how many further checks may begin to read in @lane. */
+unsigned ops_free_check_slots(const struct tracker *tracker, enum lane lane);
+
+/* Adds or removes extra calls of the first lane. Call it when Kubo has pinned the CID of @op. */
+void ops_adapt_width(const struct op *op);
 
 /* Sets the number of slots per lane back to concurrent_pins. */
 void ops_reset_slots(struct tracker *tracker);

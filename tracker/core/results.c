@@ -15,6 +15,10 @@
 
 /* The limit of synced batches in the store's queue, so that changes by users can go first. */
 #define STORING_MAX 64
+#define GATHER_MS                                                                                  \
+	100            /* While results keep coming, syncs are this far apart, and so are commits. \
+			*/
+#define GATHER_MAX 250 /* This many results are committed without waiting for further ones. */
 
 void results_init(struct tracker *tracker)
 {
@@ -406,12 +410,26 @@ void results_describe_kubo(const struct tracker *tracker, struct kubo_sync *ret)
 	memcpy(ret->id, tracker->monitor.known.id, sizeof(ret->id));
 }
 
+/* Returns whether a sync or a commit is to wait for further results, and then schedules the end of
+ * that wait. The last one began at the loop's time *@last_ms, which is updated otherwise. */
+static bool gathers(struct tracker *tracker, int64_t *last_ms)
+{
+	const int64_t now_ms = (int64_t)uv_now(tracker->opt.loop);
+
+	if (!tracker->closing && now_ms < *last_ms + GATHER_MS && ops_expect_results(tracker)) {
+		runtime_schedule_in(tracker, *last_ms + GATHER_MS - now_ms);
+		return true;
+	}
+	*last_ms = now_ms;
+	return false;
+}
+
 void results_start_sync(struct tracker *tracker)
 {
 	struct tracker_results *results = &tracker->results;
 
 	if (list_empty(&results->unsynced) || !list_empty(&results->syncing) ||
-	    tracker->monitor.path_call)
+	    tracker->monitor.path_call || gathers(tracker, &results->synced_ms))
 		return;
 	if (results->target_is_stale) {
 		results->target_is_stale = false;
@@ -426,6 +444,7 @@ void results_await_sync(struct tracker *tracker, struct sync_waiter *waiter)
 {
 	list_add_tail(&tracker->results.unsynced, &waiter->link);
 	results_start_sync(tracker);
+	runtime_schedule(tracker); /* A check has left its slot (ops.h). */
 }
 
 void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned)
@@ -492,6 +511,10 @@ void results_commit(struct tracker *tracker)
 {
 	struct tracker_results *results = &tracker->results;
 
+	results_start_sync(tracker);
+	if (list_empty(&tracker->ops.finished) ||
+	    (tracker->ops.n_uncommitted < GATHER_MAX && gathers(tracker, &results->committed_ms)))
+		return;
 	list_each_entry_safe (struct op, op, &tracker->ops.finished, link) {
 		struct result_group *group = op->result == STATUS_PINNED || op->holes.is_surveyed
 						 ? &results->pinned

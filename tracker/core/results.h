@@ -3,6 +3,10 @@
  * reports the new statuses. Results that say `pinned` share one batch of writes,
  * which waits until Kubo's content is synced to disk; all other results share a second batch.
  *
+ * A sync slows Kubo down, and costs about as much for one result as for hundreds. So while further
+ * results are expected (ops_expect_results), syncs are at least 100 ms apart, and so are commits. A
+ * lone pin does not wait.
+ *
  * A pin can be removed or replaced while its result waits for the commit. So the batch reads the
  * pin again inside its transaction, and only then decides what to store.
  *
@@ -64,6 +68,8 @@ struct tracker_results {
 	/* The next sync must first set @sync_target anew. This flag is set whenever Kubo becomes
 	 * available, because Kubo may have been restarted with another repository. */
 	bool target_is_stale;
+	/* The loop's times at which the last sync and the last commit have begun. */
+	int64_t synced_ms, committed_ms;
 };
 
 /* Initializes the empty groups and lists. */
@@ -80,8 +86,8 @@ void results_await_sync(struct tracker *tracker, struct sync_waiter *waiter);
 /* Submits @pinned to the store after a sync of all that Kubo has written so far. */
 void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned);
 
-/* Starts a sync of Kubo's disk if anything waits for one. Does nothing while a sync is running, or
- * while Kubo is being asked for the path of its repository. */
+/* Starts a sync of Kubo's disk if anything waits for one. Does nothing while a sync is running,
+ * while Kubo is being asked for the path of its repository, or while results are being gathered. */
 void results_start_sync(struct tracker *tracker);
 
 /* Sets @ret to what the tracker knows about Kubo and its repository. */

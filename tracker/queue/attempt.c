@@ -260,6 +260,35 @@ static void on_check_progress(void *check, const struct kubo_progress_report *re
 	op_note_transfer(container_of((struct copy_check *)check, struct op, check), report);
 }
 
+static void begin_reading(struct op *op)
+{
+	op->check_needs_slot = false;
+	op->began_ms = clock_mono_ms();
+	copy_check_read(&op->check);
+}
+
+static void on_check_synced(struct copy_check *check)
+{
+	struct op *op = container_of(check, struct op, check);
+
+	op->check_needs_slot = true;
+	runtime_schedule(op->tracker);
+}
+
+void attempt_continue_checks(struct tracker *tracker)
+{
+	unsigned free_slots[LANE_NR];
+
+	for (enum lane lane = 0; lane < LANE_NR; lane++)
+		free_slots[lane] = ops_free_check_slots(tracker, lane);
+	list_each_entry_safe (struct op, op, &tracker->ops.running, link) { /* oldest first */
+		if (!op->check_needs_slot || (free_slots[op->lane] == 0 && !op->check.is_cancelled))
+			continue;
+		free_slots[op->lane] -= !op->check.is_cancelled;
+		begin_reading(op);
+	}
+}
+
 static void start_check(struct op *op)
 {
 	op_move(op, OP_VERIFYING);
@@ -272,6 +301,7 @@ static void start_check(struct op *op)
 	op->check.is_framed = cid_defined(&op->holes.frame) && !op->may_have_pinned;
 	op->check.has_root_pin = !op->check.is_framed;
 	op->check.progress = on_check_progress;
+	op->check.synced = on_check_synced;
 	op->check.done = on_checked;
 	copy_check_start(op->tracker, &op->check);
 }
@@ -293,6 +323,7 @@ static void on_pinned(void *arg, int status, const struct err *e)
 	op->owns_pin = true;
 	op->is_unpinned = false;
 	ops_adapt_slots(op->tracker, 0);
+	ops_adapt_width(op);
 	admission_note_pinned(op);
 	/* A failure of Kubo's disk during the fetch may have destroyed blocks. */
 	if (op->disk_epoch != sync_failure_epoch())
@@ -373,9 +404,13 @@ static void on_add_progress(void *arg, const struct kubo_progress_report *report
 {
 	struct op *op = arg;
 
-	if (op->transfer.bytes == 0 && report->bytes > 0)
-		ask_size(op);
 	op_note_transfer(op, report);
+	/* Kubo also reports at the end of each pin, so early reports do not show that it is
+	 * large. */
+	if (op->progress == PROGRESS_REPORTED && op_is_young(op))
+		return;
+	if (op->progress == PROGRESS_REPORTED && report->bytes > 0)
+		ask_size(op);
 	op_note_fetching(op);
 }
 

@@ -44,3 +44,8 @@
 /* Starts @op, which is in the state OP_NEW. The caller must not use @op afterwards, because an
  * operation whose first call cannot start may be freed at once. */
 void attempt_start(struct op *op);
+
+/* Lets the checks that have had their sync begin to read, as far as their lanes have slots, and
+ * ends the cancelled ones. Call it after runtime_schedule, and once more when the tracker has begun
+ * to close. */
+void attempt_continue_checks(struct tracker *tracker);

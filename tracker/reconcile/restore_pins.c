@@ -243,10 +243,36 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		end_case(lost, 0, NULL);
 		return;
 	}
-	if (lost->former == FORMER_PIN_CERTAIN)
+	if (lost->has_root)
+		on_root(lost, 0, NULL);
+	else if (lost->former == FORMER_PIN_CERTAIN)
 		r = kubo_block_find(kubo, &lost->cid, on_root, lost, &lost->call);
 	else
 		find_tree(lost, on_tree);
+	if (r < 0)
+		end_case(lost, r, NULL);
+}
+
+static int ask_kind(struct restoration_case *lost)
+{
+	return kubo_pin_ls_one(lost->restoration->tracker->opt.kubo, &lost->pin,
+			       lost->is_direct ? KUBO_DIRECT : KUBO_RECURSIVE, on_kind, lost,
+			       &lost->call);
+}
+
+/* Without the root, Kubo cannot have pinned the CID since the listing. So an emptied Kubo gets one
+ * call for each pin. */
+static void on_early_root(void *arg, int status, const struct err *e)
+{
+	struct restoration_case *lost = arg;
+	int r;
+
+	if (status < 0 || lost->restoration->is_stopped) {
+		on_root(lost, status, e);
+		return;
+	}
+	lost->has_root = true;
+	r = ask_kind(lost);
 	if (r < 0)
 		end_case(lost, r, NULL);
 }
@@ -260,9 +286,12 @@ static int begin_case(struct restoration *restoration, const struct restoration_
 		return -ENOMEM;
 	*lost = *facts;
 	lost->restoration = restoration;
-	r = kubo_pin_ls_one(restoration->tracker->opt.kubo, &lost->pin,
-			    lost->is_direct ? KUBO_DIRECT : KUBO_RECURSIVE, on_kind, lost,
-			    &lost->call);
+	/* A frame can be pinned without its root, and so can a copy that is being healed. */
+	if (lost->former == FORMER_PIN_CERTAIN && !lost->is_partial && !lost->is_known)
+		r = kubo_block_find(restoration->tracker->opt.kubo, &lost->cid, on_early_root, lost,
+				    &lost->call);
+	else
+		r = ask_kind(lost);
 	if (r < 0) {
 		free(lost);
 		return r;

@@ -261,20 +261,26 @@ static int start_walk(struct copy_check *check)
 	return copy_check_walk(check->tracker, &opt, &check->base, on_walked, check, &check->call);
 }
 
+void copy_check_read(struct copy_check *check)
+{
+	const int r = check->is_cancelled ? -ECANCELED : start_walk(check);
+	struct err e;
+
+	if (r < 0)
+		check->done(check, err_sys(&e, r, "could not check the copy"), &e);
+}
+
 static void on_synced(struct sync_waiter *waiter, const struct err *sync_error)
 {
 	struct copy_check *check = container_of(waiter, struct copy_check, sync);
-	struct err e;
-	int r;
 
 	check->has_failed_sync = sync_error->code < 0;
-	if (check->has_failed_sync) {
+	if (check->has_failed_sync)
 		check->done(check, -EIO, sync_error);
-		return;
-	}
-	r = check->is_cancelled ? -ECANCELED : start_walk(check);
-	if (r < 0)
-		check->done(check, err_sys(&e, r, "could not check the copy"), &e);
+	else if (check->synced && !check->is_cancelled)
+		check->synced(check);
+	else
+		copy_check_read(check);
 }
 
 void copy_check_start(struct tracker *tracker, struct copy_check *check)

@@ -19,6 +19,10 @@
 /* Starts the check. */
 void copy_check_start(struct tracker *tracker, struct copy_check *check);
 
+/* Continues a check after its callback `synced`. The owner must also call it if the check was
+ * cancelled meanwhile. It can call check->done before it returns. */
+void copy_check_read(struct copy_check *check);
+
 /* Returns whether a check that has ended with @status has seen a block that is wrong or missing,
  * and has not healed it. Any other failure says nothing about the copy. */
 bool copy_check_has_evidence(const struct copy_check *check, int status);

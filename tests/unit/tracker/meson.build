@@ -5,7 +5,7 @@ tracker_objects = [tracker_fixture.extract_all_objects(recursive: false),
   kubo_fake.extract_all_objects(recursive: false)]
 tracker_wraps = ['-Wl,--wrap=clock_mono_ms', '-Wl,--wrap=sync']
 foreach name : ['tracker', 'tracker_keep', 'tracker_lanes', 'tracker_nodes', 'tracker_recover', 'tracker_reconcile',
-  'tracker_scrub', 'tracker_states', 'tracker_unpin', 'tracker_verified', 'tracker_watch']
+  'tracker_scrub', 'tracker_small_pins', 'tracker_states', 'tracker_unpin', 'tracker_verified', 'tracker_watch']
   test(name, executable('test_' + name, 'test_' + name + '.c', objects: tracker_objects,
     dependencies: [tracker_dep, sodium, uv, unit], link_args: tracker_wraps), suite: 'unit', env: test_env, protocol: 'tap')
 endforeach

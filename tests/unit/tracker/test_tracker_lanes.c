@@ -29,6 +29,8 @@ static void settle(struct fix *f)
 
 	assert_int_equal(0, store_run(f->s.store, do_nothing, NULL)); /* waits for the writer */
 	for (unsigned quiet = 0; quiet < 10; quiet++) {
+		/* Results are gathered by the real clock, which these tests do not wait for. */
+		f->t->results.synced_ms = f->t->results.committed_ms = 0;
 		uv_run(&f->s.loop, UV_RUN_NOWAIT);
 		fix_check(f);
 		if (t->ops.n_uncommitted || t->reconciler.current || t->queue.due_busy ||
