@@ -221,22 +221,24 @@ static void start_first(struct tracker *tracker, const struct store_txn *txn, ui
 	const int64_t began_ms = clock_mono_ms();
 	unsigned n_in_backlog = 0, n_waiting = 0;
 
-	if (queue->backlogs.n > 0 && began_ms < queue->paused_until_ms[rank])
+	if ((queue->backlogs.n > 0 && began_ms < queue->paused_until_ms[rank]) ||
+	    !can_start(tracker, LANE_FIRST))
 		return;
 	for (;;) {
 		struct status_place *place = queue->oldest_next ? &oldest : &newest;
 		enum turn turn;
 		int r;
 
-		if (!can_start(tracker, LANE_FIRST))
-			return;
 		r = queue->oldest_next ? status_next(txn, STATUS_PIN_QUEUED, place)
 				       : status_before(txn, STATUS_PIN_QUEUED, place);
 		queue->oldest_next = !queue->oldest_next;
 		if (r < 0 || place->rank != rank || oldest.serial > newest.serial)
 			break;
+		/* Hundreds of pins can have an operation, and they change nothing in the lane. */
+		if (ops_find(tracker, false, place->serial))
+			continue;
 		turn = start_pin(tracker, txn, STATUS_PIN_QUEUED, place->serial, LANE_FIRST, NULL);
-		if (turn == TURN_BLOCKED)
+		if (turn == TURN_BLOCKED || !can_start(tracker, LANE_FIRST))
 			return;
 		n_in_backlog += turn == TURN_IN_BACKLOG;
 		n_waiting += turn == TURN_WAITS;
