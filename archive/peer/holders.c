@@ -6,7 +6,7 @@
 #include "util/timer.h"
 
 /* The pause before the first retry. It doubles, so that the retries of a supplied pin outlast the
- * time for which a silent member is not asked (SURVEY_UNRESPONSIVE_MS). */
+ * time for which a silent member is not asked (FANOUT_UNRESPONSIVE_MS). */
 #define RETRY_MS timer_ms("archive_retry", 2500)
 #define PAUSE_MIN_MS 50
 #define PAUSE_MAX_MS 2000
