@@ -109,8 +109,8 @@ static void on_decided(void *arg, struct archive_job *job, enum archive_state ve
 static int store_plan(const struct archive *archive, const struct daily_plan *plan, struct err *e)
 {
 	json_t *doc = daily_plan_to_json(plan);
-	const int r = state_file_write_in(cluster_options(archive->cluster)->config_folder,
-					  PLAN_FILE, doc, e);
+	const int r =
+	    state_file_write_in(state_file_config_folder(archive->cluster), PLAN_FILE, doc, e);
 
 	json_decref(doc);
 	return r;
@@ -288,21 +288,28 @@ void archive_post(struct archive *archive, struct archive_request *rq)
 
 /* ---- the life cycle ---- */
 
+static bool has_path(json_t *entry)
+{
+	return json_is_string(json_object_get(entry, "path"));
+}
+
+static bool prune_plan(json_t *doc)
+{
+	return state_file_prune_list(doc, "archives", has_path);
+}
+
 /* A path that has left the setting is new when it returns, so the file must lose it at once. */
 static int load_plan(struct archive *archive, const struct archive_options *options, struct err *e)
 {
+	static const struct state_format format = { PLAN_FILE, PLAN_FILE_MAX, JSON_OBJECT,
+						    prune_plan };
 	const struct cluster_options *cluster = cluster_options(archive->cluster);
 	json_t *stored = NULL, *loaded;
 	struct err failure = { 0 };
-	int r = state_file_read_in(archive->cluster, cluster->config_folder, PLAN_FILE,
-				   PLAN_FILE_MAX, &stored);
+	int r = state_file_read(state_file_config_folder(archive->cluster), &format, &stored);
 
 	if (r < 0)
 		return err_sys(e, r, "cannot read the paths of the daily backups");
-	if (!stored && path_has(cluster->config_folder, PLAN_FILE))
-		log_warn("cannot use %s; write the paths of your daily backups to archive/daily "
-			 "again",
-			 path_in(cluster->config_folder, PLAN_FILE).s);
 	r = daily_plan_load(&archive->plan, stored, options->daily_paths, options->n_daily_paths,
 			    now_ms(), e);
 	loaded = daily_plan_to_json(&archive->plan);

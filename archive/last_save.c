@@ -83,24 +83,21 @@ static void parse_optional(json_t *doc, struct last_save *record)
 
 void last_save_read(const struct cluster *cluster, struct last_save *ret)
 {
-	const struct path path = path_in(cluster_options(cluster)->data_folder, FILE_NAME);
-	struct buf text = BUF_INIT(0);
-	int r = path_read(path.s, FILE_MAX, &text, NULL);
+	static const struct state_format format = { FILE_NAME, FILE_MAX, JSON_OBJECT };
+	struct state_folder folder = state_file_data_folder(cluster);
+	json_t *doc = NULL;
 
 	*ret = (struct last_save){ .saves.verdict = ARCHIVE_NONE };
-	if (r == 0) {
-		json_t *doc = json_loadb((const char *)text.data, text.len, 0, NULL);
-
-		r = parse_saves(doc, &ret->saves);
-		if (r == 0)
-			parse_optional(doc, ret);
-		json_decref(doc);
-	}
-	if (r < 0 && !path_error_is_absence(r))
-		log_warn("cannot read %s: %s; the time of the last save is unknown until the next "
-			 "one",
-			 path.s, r == -EBADMSG ? "the file is damaged" : strerror(-r));
-	buf_deinit(&text);
+	folder.tolerates_failure = true;
+	if (state_file_read(folder, &format, &doc) < 0)
+		log_warn("not enough memory to read the time of the last save");
+	if (!doc)
+		return;
+	if (parse_saves(doc, &ret->saves) == 0)
+		parse_optional(doc, ret);
+	else
+		damaged_files_set_aside(folder, FILE_NAME, "a value is missing or invalid", NULL);
+	json_decref(doc);
 }
 
 static json_t *damaged_to_json(const struct last_save *record)

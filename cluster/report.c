@@ -1,6 +1,7 @@
 #include "cluster/report.h"
 
 #include "cluster/context/context.h"
+#include "cluster/context/damaged_files.h"
 #include "cluster/context/options.h"
 #include "cluster/damage/failed.h"
 #include "cluster/damage/losses.h"
@@ -40,6 +41,7 @@ void cluster_report(struct cluster *cluster, struct problems *problems)
 	report_mode(cluster, problems);
 	store_problems(cluster->opt.store, problems);
 	complete_problems(cluster, problems);
+	damaged_files_problems(cluster, problems);
 	removal_limit_problems(cluster->removal_limit, problems);
 	import_problems(cluster, problems);
 	cluster_member_problems(cluster, problems);

@@ -49,18 +49,30 @@ static int trust(struct crdt_config *crdt, const struct peerid *peers, size_t n,
 	return 0;
 }
 
+static bool take_inviter(void *arg, const char *line)
+{
+	struct peerid *inviter = arg;
+
+	return inviter->len > 0 || peerid_parse(line, strlen(line), inviter, NULL) == 0;
+}
+
 /* Returns 1 with the peer that has invited this one, 0 if --join has left nothing to finish, or
  * -errno. */
-static int find_inviter(const char *config_folder, bool is_offline, struct peerid *ret)
+static int find_inviter(const char *config_folder, const struct options *options,
+			struct peerid *ret)
 {
-	struct buf text = BUF_INIT(0);
-	int r = state_file_load(config_folder, NEWCOMER_FILE, PEERID_TEXT_MAX, is_offline, &text);
+	const struct state_folder folder = { .path = config_folder,
+					     .tolerates_failure = options->offline,
+					     .is_read_only =
+						 options->offline && options->read_only };
+	struct peerid inviter = { .len = 0 };
+	const int r =
+	    state_file_read_lines(folder, NEWCOMER_FILE, PEERID_TEXT_MAX, take_inviter, &inviter);
 
-	if (r == 0 && text.len > 0)
-		r = peerid_parse((const char *)text.data, strcspn((const char *)text.data, "\n"),
-				 ret, NULL) == 0;
-	buf_deinit(&text);
-	return r;
+	if (r < 0 || inviter.len == 0)
+		return r;
+	*ret = inviter;
+	return 1;
 }
 
 int bootstrap_read(const struct options *options, struct config *config, struct bootstrap *ret,
@@ -73,7 +85,7 @@ int bootstrap_read(const struct options *options, struct config *config, struct 
 		r = trust(&config->crdt, ret->peers, options->no_trust ? 0 : ret->n, e);
 	if (r < 0)
 		return r;
-	r = ret->n == 0 ? find_inviter(config->folder, options->offline, ret->peers) : 0;
+	r = ret->n == 0 ? find_inviter(config->folder, options, ret->peers) : 0;
 	if (r < 0)
 		return err_sys(e, r, "could not start the peer");
 	ret->is_invited = r == 1;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/state_file.h"
 #include "cluster/safety/complete.h"
 #include "daemon/go_find.h"
 #include "daemon/go_take.h"
@@ -13,6 +14,9 @@
 #include "util/path.h"
 #include "util/program.h"
 #include "util/quote.h"
+
+#define LOG_AREA "store"
+#include "util/log.h"
 
 #define STAMP_MAX 32 /* also the limit of former versions, which read only the time */
 #define HISTORY_MAX 12
@@ -22,6 +26,7 @@
 struct go_stamp {
 	int64_t time;
 	char history[HISTORY_MAX + 1]; /* empty: none contains the store */
+	bool is_damaged;               /* The file exists, but has no time, or cannot be read. */
 };
 
 /* Version 0.1.0 had the file in the data folder. Without a file, the stamp is empty. */
@@ -36,9 +41,10 @@ static int read_stamp(const struct config *config, struct go_stamp *ret, struct 
 
 	*ret = (struct go_stamp){ 0 };
 	if (r == 0)
-		r = buf_terminate(&text);
-	if (r == 0)
-		sscanf((const char *)text.data, "%" SCNd64 " %12s", &ret->time, ret->history);
+		r = state_file_decode(&text);
+	ret->is_damaged = r < 0 ? !path_error_is_absence(r)
+				: sscanf((const char *)text.data, "%" SCNd64 " %12s", &ret->time,
+					 ret->history) < 1;
 	buf_deinit(&text);
 	free(data);
 	return path_error_is_failure(r)
@@ -212,6 +218,11 @@ static int decide(const struct config *config, const struct options *options, st
 
 	if (r < 0)
 		return r;
+	if (before.is_damaged)
+		log_warn("the file " GO_STORE_STAMP
+			 " in %s is damaged or unreadable, so pinfs does not know whether it has "
+			 "taken over the pins of ipfs-cluster-service",
+			 config->folder);
 	same = continues(config, store, &before);
 	if (unused && same) /* earlier versions recorded also stores of which they used nothing */
 		before.time = 0;

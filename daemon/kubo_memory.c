@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/state_file.h"
 #include "util/clock.h"
 
 #define FILE_MAX (64u << 10)
@@ -50,6 +51,8 @@ int kubo_memory_load(const char *folder, struct kubo_memory *ret)
 	struct buf text = BUF_INIT(0);
 	int r = path_read(path_in(folder, KUBO_MEMORY_FILE).s, FILE_MAX, &text, NULL);
 
+	if (r == 0)
+		r = state_file_decode(&text);
 	if (r == 0)
 		r = parse(&text, ret);
 	buf_deinit(&text);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cluster/context/options.h"
+#include "cluster/context/state_file.h"
 #include "cluster/safety/complete.h"
 #include "daemon/kubo_guard.h"
 #include "daemon/kubo_rules.h"
@@ -218,13 +219,27 @@ static void describe_sighting(const struct kubo_watch *watch, const struct track
 			 info.by_status[STATUS_UNEXPECTEDLY_UNPINNED] == 0;
 }
 
-/* The file is read each time, because a user may remove it. Only an invalid one is overwritten
- * without being known. */
+/* Writes @memory. @read_error is the result of loading the former file. */
+static void save_memory(struct kubo_watch *watch, const struct kubo_memory *memory, int read_error)
+{
+	struct err e = { 0 };
+
+	if (read_error < 0) {
+		damaged_files_set_aside(state_file_config_folder(watch->cluster), KUBO_MEMORY_FILE,
+					read_error == -EBADMSG ? "its content is invalid"
+							       : strerror(-read_error),
+					NULL);
+		damaged_files_note_change(watch->cluster);
+	}
+	is_written(watch, kubo_memory_save(watch->opt->config_folder, memory, &e), &e);
+}
+
+/* The file is read each time, because a user may remove it. A damaged one stays until a Kubo
+ * answers, so that pinfs-kubo creates no repository in place of a missing one. */
 static void remember(struct kubo_watch *watch, const struct tracker_kubo *kubo)
 {
 	struct kubo_memory stored, memory;
 	struct kubo_sighting sighting;
-	struct err e = { 0 };
 	const int r = kubo_memory_load(watch->opt->config_folder, &stored);
 	const bool is_unreadable = r != -EBADMSG && path_error_is_failure(r);
 
@@ -240,7 +255,7 @@ static void remember(struct kubo_watch *watch, const struct tracker_kubo *kubo)
 		log_warn("Kubo has changed from %s to %s; pinning the content again",
 			 memory.replaced, memory.latest.id);
 	if (!watch->is_read_only && !is_unreadable && !kubo_memory_equal(&memory, &stored))
-		is_written(watch, kubo_memory_save(watch->opt->config_folder, &memory, &e), &e);
+		save_memory(watch, &memory, r);
 	pthread_mutex_lock(&watch->lock);
 	watch->memory = memory;
 	pthread_mutex_unlock(&watch->lock);

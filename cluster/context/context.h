@@ -94,6 +94,7 @@ struct cluster {
 	struct balance *balance;
 	struct choices *choices;
 	struct complete *complete;
+	struct damaged_files *damaged_files;
 	struct dismissals *dismissals;
 	struct expiry *expiry;
 	struct gc_requests *gc_requests;

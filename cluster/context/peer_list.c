@@ -47,34 +47,35 @@ void peer_list_put(struct buf *list, const struct peer_entry *entry)
 }
 
 /* Each line has the form "PEER NUMBER TIME". The time may be missing. */
-static int read_list(const char *data_folder, const char *file, bool is_offline, struct buf *ret)
+static bool take_line(void *list, const char *line)
+{
+	const size_t n = strcspn(line, " ");
+	char *end;
+	struct peer_entry entry = { .number = strtoll(line + n, &end, 10) };
+
+	entry.time_s = strtoll(end, NULL, 10);
+	if (peerid_parse(line, n, &entry.peer, NULL) < 0)
+		return false;
+	buf_append(list, &entry, sizeof(entry));
+	return true;
+}
+
+static int read_list(struct state_folder folder, const char *file, struct buf *ret)
 {
 	const size_t max = ret->max / sizeof(struct peer_entry) * LINE_MAX_BYTES;
-	struct buf text = BUF_INIT(0);
-	const int r = state_file_load(data_folder, file, max, is_offline, &text);
-	char *rest = NULL, *end;
-	char *line = text.len > 0 ? strtok_r((char *)text.data, "\n", &rest) : NULL;
 
-	for (; line; line = strtok_r(NULL, "\n", &rest)) {
-		size_t n = strcspn(line, " ");
-		struct peer_entry entry = { .number = strtoll(line + n, &end, 10) };
-
-		entry.time_s = strtoll(end, NULL, 10);
-		if (peerid_parse(line, n, &entry.peer, NULL) == 0)
-			buf_append(ret, &entry, sizeof(entry));
-	}
-	buf_deinit(&text);
-	return r;
+	return state_file_read_lines(folder, file, max, take_line, ret);
 }
 
 int peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 {
-	return read_list(data_folder, file, false, ret);
+	return read_list((struct state_folder){ .path = data_folder, .is_read_only = true }, file,
+			 ret);
 }
 
 int peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret)
 {
-	return read_list(cluster->opt.data_folder, file, cluster->opt.offline, ret);
+	return read_list(state_file_data_folder(cluster), file, ret);
 }
 
 static int replace_file(const char *folder, const char *file, const struct buf *text)

@@ -39,11 +39,12 @@ void peer_list_remove(struct buf *list, struct peer_entry *entry);
 void peer_list_put(struct buf *list, const struct peer_entry *entry);
 
 /* Appends the entries that are saved in @file in the data folder to @ret, up to the size limit of
- * @ret. Invalid lines are skipped, and a missing file counts as empty. Returns 0, or the error of
- * state_file_load. */
+ * @ret. A missing file counts as empty, and a damaged one is treated as state_file.h says. Returns
+ * 0, or the error of state_file_load. */
 int peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret);
 
-/* Loads a saved list like peer_list_load, for callers that have no running peer. */
+/* Loads a saved list like peer_list_load, for callers that have no running peer. It only
+ * logs damage. */
 int peer_list_read(const char *data_folder, const char *file, struct buf *ret);
 
 /* Replaces @file in the data folder with @list. If that fails, the function logs the error. To

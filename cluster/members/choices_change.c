@@ -136,6 +136,8 @@ static int read_own(const char *data_folder, struct buf *names, struct err *e)
 	json_t *doc = NULL;
 	int r = path_read(path.s, OWN_FILE_MAX, &text, NULL);
 
+	if (r == 0)
+		r = state_file_decode(&text);
 	if (r == 0) {
 		/* If memory is short, Jansson reports a syntax error, or drops a character. */
 		errno = 0;
@@ -312,9 +314,10 @@ static struct chooser *add_chooser(struct choices *choices, const struct peerid 
 /* The members repeat what a damaged file has lost. */
 static int load_others(struct cluster *cluster)
 {
+	static const struct state_format format = { OTHERS_FILE, OTHERS_FILE_MAX, JSON_OBJECT };
 	json_t *doc = NULL, *text;
 	const char *id;
-	int r = state_file_read(cluster, OTHERS_FILE, OTHERS_FILE_MAX, &doc);
+	int r = state_file_read(state_file_data_folder(cluster), &format, &doc);
 
 	json_object_foreach (doc, id, text) {
 		struct chooser *chooser;

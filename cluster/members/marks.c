@@ -181,13 +181,20 @@ int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t en
 	return end_s > 0 ? end_s * NS_PER_S + last % NS_PER_S + 1 : -last - 1;
 }
 
-bool marks_learn(struct monitor *monitor, const char *text, size_t n)
+bool marks_learn_json(struct monitor *monitor, json_t *doc)
 {
-	json_t *doc = json_loadb(text, n, 0, NULL);
 	bool learned = false;
 
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		learned |= learn_kind(monitor, kinds[i], json_object_get(doc, kinds[i]));
+	return learned;
+}
+
+bool marks_learn(struct monitor *monitor, const char *text, size_t n)
+{
+	json_t *doc = json_loadb(text, n, 0, NULL);
+	const bool learned = marks_learn_json(monitor, doc);
+
 	json_decref(doc);
 	return learned;
 }

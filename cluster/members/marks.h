@@ -94,3 +94,6 @@ int marks_add_one(struct monitor *monitor, const char *kind, const struct peerid
 /* Parses @text, the JSON of a ping or of the file, and stores the marks that supersede the known
  * ones. Returns whether any mark was stored. */
 bool marks_learn(struct monitor *monitor, const char *text, size_t n);
+
+/* Does the same for the parsed text @doc, which may be NULL. */
+bool marks_learn_json(struct monitor *monitor, json_t *doc);

@@ -154,25 +154,22 @@ static int list_trusted(const struct cluster *cluster, struct buf *ret)
 
 /* ---- the file, which has a line "ID NAME" for each peer ---- */
 
+static bool take_line(void *list, const char *line)
+{
+	const char *blank = strchr(line, ' ');
+	struct named_peer named = { 0 };
+
+	if (!blank || peerid_parse(line, (size_t)(blank - line), &named.peer, NULL) < 0)
+		return false;
+	quote_line(blank + 1, strlen(blank + 1), named.name, sizeof(named.name));
+	put(list, &named);
+	return true;
+}
+
 static int load(const struct cluster *cluster, struct buf *list)
 {
-	struct buf text = BUF_INIT(0);
-	const int r = state_file_load(cluster->opt.data_folder, NAMES_FILE, FILE_BYTES_MAX,
-				      cluster->opt.offline, &text);
-	char *rest = NULL;
-	char *line = text.len > 0 ? strtok_r((char *)text.data, "\n", &rest) : NULL;
-
-	for (; line; line = strtok_r(NULL, "\n", &rest)) {
-		const char *blank = strchr(line, ' ');
-		struct named_peer named = { 0 };
-
-		if (!blank || peerid_parse(line, (size_t)(blank - line), &named.peer, NULL) < 0)
-			continue;
-		quote_line(blank + 1, strlen(blank + 1), named.name, sizeof(named.name));
-		put(list, &named);
-	}
-	buf_deinit(&text);
-	return r;
+	return state_file_read_lines(state_file_data_folder(cluster), NAMES_FILE, FILE_BYTES_MAX,
+				     take_line, list);
 }
 
 static void save(const struct cluster *cluster, const struct buf *list)

@@ -24,6 +24,7 @@
 #include "util/log.h"
 
 #define MODE_BYTES_MAX 64
+#define INVALID_MODE "it is not the word private or open in plain ASCII"
 #define SHORT_WAIT_MS 2000
 #define LONG_WAIT_MS timer_ms("privacy_wait", 17000) /* Members send a ping every 15 s. */
 /* A difference is reported after this time, in which pinfs-kubo can restart Kubo. */
@@ -59,6 +60,7 @@ struct privacy {
 	struct swarm_key derived; /* This key is derived from the secret. */
 	struct swarm_key key;     /* Kubo has started with this key. */
 	int64_t kubo_started_ns;  /* The key was read for this start of Kubo; 0: for none. */
+	bool is_file_damaged;     /* PRIVACY_FILE exists, but has no mode. */
 	bool key_written;         /* The configuration folder has the derived key. */
 	bool write_failed;        /* The failure to write a file has been logged. */
 	bool invited;             /* An invitation has set the mode. */
@@ -96,15 +98,18 @@ static enum privacy_mode parse_mode(const struct buf *text)
 	return mode == PRIVACY_UNDECIDED ? PRIVACY_UNSAID : mode;
 }
 
+/* The text is not decoded, because pinfs-kubo must read the same mode from it. */
 static int load_mode(const struct cluster *cluster)
 {
+	const struct state_folder folder = state_file_config_folder(cluster);
 	struct buf text = BUF_INIT(0);
-	const int r = state_file_load(cluster->opt.config_folder, PRIVACY_FILE, MODE_BYTES_MAX,
-				      cluster->opt.offline, &text);
+	const int r = state_file_load(folder, PRIVACY_FILE, MODE_BYTES_MAX, &text);
 
 	cluster->privacy->stored = parse_mode(&text);
+	if (r == 1 && cluster->privacy->stored == PRIVACY_UNSAID)
+		damaged_files_set_aside(folder, PRIVACY_FILE, INVALID_MODE, NULL);
 	buf_deinit(&text);
-	return r;
+	return r < 0 ? r : 0;
 }
 
 /* Other programs write the file too. While the disk fails, the last known mode stays. */
@@ -114,8 +119,13 @@ static void reload_mode(const struct cluster *cluster)
 	const int r = path_read(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, MODE_BYTES_MAX,
 				&text, NULL);
 
-	if (!path_error_is_failure(r))
-		cluster->privacy->stored = r == 0 ? parse_mode(&text) : PRIVACY_UNSAID;
+	if (!path_error_is_failure(r)) {
+		struct privacy *privacy = cluster->privacy;
+
+		privacy->stored = r == 0 ? parse_mode(&text) : PRIVACY_UNSAID;
+		privacy->is_file_damaged =
+		    privacy->stored == PRIVACY_UNSAID && !path_error_is_absence(r);
+	}
 	buf_deinit(&text);
 }
 
@@ -135,6 +145,12 @@ static bool store_mode(struct cluster *cluster, enum privacy_mode mode)
 	char line[MODE_BYTES_MAX];
 	const int n = snprintf(line, sizeof(line), "%s\n", privacy_mode_name(mode));
 
+	if (privacy->is_file_damaged) {
+		damaged_files_set_aside(state_file_config_folder(cluster), PRIVACY_FILE,
+					INVALID_MODE, NULL);
+		damaged_files_note_change(cluster);
+		privacy->is_file_damaged = false;
+	}
 	if (privacy->stored != mode &&
 	    !is_written(privacy,
 			path_write_atomic(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, line,

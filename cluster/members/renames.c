@@ -330,8 +330,20 @@ static uint64_t number_at(const json_t *entry, size_t i)
 	return (uint64_t)json_integer_value(json_array_get(entry, i));
 }
 
+static bool is_naming(json_t *entry)
+{
+	return json_unpack_ex(entry, NULL, JSON_VALIDATE_ONLY, "[sIIIII]") == 0;
+}
+
+static bool prune_file(json_t *list)
+{
+	return state_file_prune_list(list, NULL, is_naming);
+}
+
 int renames_new(struct cluster *cluster)
 {
+	static const struct state_format format = { STATE_FILE, STATE_BYTES_MAX, JSON_ARRAY,
+						    prune_file };
 	struct renames *renames = calloc(1, sizeof(*renames));
 	json_t *list = NULL;
 	int r;
@@ -341,7 +353,7 @@ int renames_new(struct cluster *cluster)
 	pthread_mutex_init(&renames->lock, NULL);
 	buf_init(&renames->namings, NAMINGS_MAX * sizeof(struct naming));
 	cluster->renames = renames;
-	r = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &list);
+	r = state_file_read(state_file_data_folder(cluster), &format, &list);
 	for (size_t i = 0; r == 0 && i < json_array_size(list) && i < NAMINGS_MAX; i++) {
 		const json_t *entry = json_array_get(list, i);
 		const char *name = json_string_value(json_array_get(entry, 0));
@@ -350,7 +362,7 @@ int renames_new(struct cluster *cluster)
 					 .content = number_at(entry, 4),
 					 .timestamp = (int64_t)number_at(entry, 5) };
 
-		snprintf(naming.name, sizeof(naming.name), "%s", name ? name : "");
+		snprintf(naming.name, sizeof(naming.name), "%s", name);
 		r = buf_append(&renames->namings, &naming, sizeof(naming));
 	}
 	json_decref(list);

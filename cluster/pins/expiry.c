@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
 #include "cluster/members/informer.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/newcomer.h"
@@ -85,18 +86,24 @@ static bool knows_others(const struct cluster *cluster)
 	return cluster_known_others(cluster) > 0;
 }
 
+static bool take_unheard(void *ms, const char *line)
+{
+	char *end;
+
+	*(int64_t *)ms = strtoll(line, &end, 10);
+	return end != line;
+}
+
 /* Returns the saved time for which this peer has been cut off. If the file is lost, the count
  * restarts, which does no harm. */
 static int64_t unheard_load(const struct cluster *cluster)
 {
 	const int64_t max = CLOCKS_UNHEARD_NS / NS_PER_MS;
-	struct buf text = BUF_INIT(0);
+	struct state_folder folder = state_file_data_folder(cluster);
 	int64_t ms = 0;
 
-	if (path_read(path_in(cluster->opt.data_folder, UNHEARD_FILE).s, 32, &text, NULL) == 0 &&
-	    buf_terminate(&text) == 0)
-		ms = strtoll((const char *)text.data, NULL, 10);
-	buf_deinit(&text);
+	folder.tolerates_failure = true;
+	state_file_read_lines(folder, UNHEARD_FILE, 32, take_unheard, &ms);
 	if (ms < 0)
 		return 0;
 	return ms < max ? ms : max;

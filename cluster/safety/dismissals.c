@@ -22,8 +22,22 @@ static void add(struct dismissals *dismissals, struct dismissal dismissal)
 
 /* ---- the file ---- */
 
+/* A kind that only another release knows is no damage. */
+static bool is_dismissal(json_t *entry)
+{
+	return json_is_string(json_object_get(entry, "kind")) &&
+	       json_is_integer(json_object_get(entry, "first_ms")) &&
+	       json_is_integer(json_object_get(entry, "last_ms"));
+}
+
+static bool prune_file(json_t *list)
+{
+	return state_file_prune_list(list, NULL, is_dismissal);
+}
+
 int dismissals_new(struct cluster *cluster)
 {
+	static const struct state_format format = { FILE_NAME, FILE_MAX, JSON_ARRAY, prune_file };
 	json_t *list = NULL, *entry;
 	size_t i;
 	int r;
@@ -31,7 +45,7 @@ int dismissals_new(struct cluster *cluster)
 	cluster->dismissals = calloc(1, sizeof(*cluster->dismissals));
 	if (!cluster->dismissals)
 		return -ENOMEM;
-	r = state_file_read(cluster, FILE_NAME, FILE_MAX, &list);
+	r = state_file_read(state_file_data_folder(cluster), &format, &list);
 	json_array_foreach (list, i, entry) {
 		json_int_t first_ms, last_ms;
 		const char *name;

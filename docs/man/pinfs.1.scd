@@ -594,6 +594,10 @@ _kubo-network_, _swarm.key_, _revoked-keys_
 	These have the word *private* or *open*, the key of PRIVACY, and the
 	fingerprints of earlier keys.
 
+_NAME.damaged_, _lmdb/NAME.damaged_
+	A small file that *pinfs* cannot use gets this name, and is never deleted.
+	The log says why, and _health/problems_ says if you have to act.
+
 _kubo-id_
 	This file names the Kubo that has the content of this peer, in whose place
 	*pinfs-kubo* starts no other. Delete it if that Kubo is gone for good.

@@ -109,12 +109,30 @@ static void save_or_warn(const struct folders *folders)
 		log_warn("could not save the numbers of copies: %s", e.msg);
 }
 
+static bool is_command(json_t *entry)
+{
+	return json_unpack_ex(entry, NULL, JSON_VALIDATE_ONLY, "[s[II]]") == 0;
+}
+
+static bool prune_file(json_t *doc)
+{
+	json_t *setting = json_object_get(doc, DEFAULT_KEY);
+	const bool had_invalid_command = state_file_prune_list(doc, "folders", is_command);
+
+	if (!setting || json_unpack_ex(setting, NULL, JSON_VALIDATE_ONLY, "[II]") == 0)
+		return had_invalid_command;
+	json_object_del(doc, DEFAULT_KEY);
+	return true;
+}
+
 static int load(struct folders *folders)
 {
+	static const struct state_format format = { STATE_FILE, STATE_BYTES_MAX, JSON_OBJECT,
+						    prune_file };
 	struct folder_copies *copies = folders->folder_copies;
 	json_t *doc, *entry;
 	size_t i;
-	const int r = state_file_read(folders->cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+	const int r = state_file_read(state_file_data_folder(folders->cluster), &format, &doc);
 
 	if (r < 0)
 		return r;
@@ -125,8 +143,8 @@ static int load(struct folders *folders)
 		struct command command = { .setting = setting_of(json_array_get(entry, 1)),
 					   .had_pin = json_is_true(json_array_get(entry, 2)) };
 
-		snprintf(command.name, sizeof(command.name), "%s", name ? name : "");
-		if (name && command.setting.copies != 0)
+		snprintf(command.name, sizeof(command.name), "%s", name);
+		if (command.setting.copies != 0)
 			buf_append(&copies->commands, &command, sizeof(command));
 	}
 	json_decref(doc);

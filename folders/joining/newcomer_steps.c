@@ -464,10 +464,12 @@ static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 
 int newcomer_start(struct folders *folders)
 {
+	static const struct state_format format = { STATE_FILE, STATE_BYTES_MAX, JSON_OBJECT };
 	const int is_told = path_find(folders->cluster->opt.config_folder, NEWCOMER_FILE);
 	json_t *doc;
-	int r = is_told < 0 ? is_told
-			    : state_file_read(folders->cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+	int r = is_told < 0
+		    ? is_told
+		    : state_file_read(state_file_data_folder(folders->cluster), &format, &doc);
 
 	if (r < 0)
 		return r;

@@ -300,7 +300,7 @@ reported() {
 	start
 	echo '{"complete_ms":1' >"$C/lmdb/last-save"
 	restart
-	grep 'last-save: the file is damaged' "$M.log"
+	grep 'last-save: invalid JSON' "$M.log"
 	[ "$(metric last_complete_seconds)" = 0 ]
 	chmod a-w "$C/lmdb"
 	run archive_do save "$A"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Files of a peer that exist, but cannot be read.
+# Files of a peer that exist, but are damaged or cannot be read.
 load lib/common
 
 setup() {
@@ -59,4 +59,43 @@ fail_reads() {
 	fail_reads "$C/lmdb/copies"
 	pinfs_start "$M" "$C" -o offline
 	pins_same "$exported"
+}
+
+@test "a damaged file with the peer's state is kept, and is a problem until the user removes it" {
+	local file files=(lmdb/{copies,dismissed,last-save,maintenance,membership,namings} daily-archives kubo-network)
+	for file in "${files[@]}" lmdb/choices.members; do
+		echo "{\"$file" >"$C/$file"
+	done
+	chmod 0 "$C/lmdb/namings"
+	pinfs_start "$M" "$C"
+	pinfs_stop "$M"
+	grep "cannot use $C/lmdb/copies: invalid JSON in line 1" "$M.log"
+	grep "cannot use $C/lmdb/namings: Permission denied" "$M.log"
+	chmod 600 "$C/lmdb/namings.damaged"
+
+	stage "the report outlasts a restart"
+	pinfs_start "$M" "$C"
+	wait_for 10 grep "copies was damaged.*Check the numbers in status/copies" "$M/health/problems"
+	for file in "${files[@]}"; do
+		grep -F "kept as $C/$file.damaged." "$M/health/problems"
+		[ "$(cat "$C/$file.damaged")" = "{\"$file" ]
+	done
+	pins_same "$exported"
+
+	stage "a file whose content the members repeat is kept, but is no problem"
+	[ -s "$C/lmdb/choices.members.damaged" ]
+	run ! grep -F choices.members "$M/health/problems"
+
+	stage "removing the kept files ends the report"
+	rm "$C"/*.damaged "$C"/lmdb/*.damaged
+	wait_for 10 fails grep -F ".damaged" "$M/health/problems"
+}
+
+@test "a state file that an editor has saved as UTF-16 or with a byte order mark still counts" {
+	printf '\xef\xbb\xbf{"photos": "no"}\r\n' >"$C/lmdb/choices"
+	echo '{"archives": [{"path": "/nowhere/usb"}]}' | iconv -t UTF-16 >"$C/daily-archives"
+	pinfs_start "$M" "$C"
+	grep photos "$M/status/keep"
+	grep /nowhere/usb "$M/archive/daily"
+	run ! grep "cannot use $C" "$M.log"
 }

@@ -99,6 +99,15 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ". ", "When you have checked the pins, end this report with: {command}",
 		    DISMISSES("pinset_went_back") } },
 	},
+	[PROBLEM_STATE_FILE_DAMAGED] = {
+		"state_file_damaged", SEVERITY_WARNING,
+		"the file {file} was damaged or unreadable, so this peer has lost some or all of "
+		"its content. The former file is kept as {path}",
+		{ { ". ", "{advice}" },
+		  { ". ", "Then delete the former file, which ends this report: {command}",
+		    .command = "rm -r {path:word}",
+		    DESTROYS("deletes what is left of that file") } },
+	},
 	[PROBLEM_STORE_COPY_FAILED] = {
 		"store_copy_failed", SEVERITY_WARNING,
 		"the copy of the pinset in {folder} cannot be updated ({reason}), so a backup "
