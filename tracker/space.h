@@ -47,14 +47,14 @@ uint64_t tracker_room_capacity(struct tracker *tracker);
 /* ---- for a layer that can make room by unpinning; loop's thread ---- */
 
 struct tracker_room {
-	bool is_guarded; /* pinfs has created the repository, and collects its garbage. */
+	bool is_guarded; /* pinfs has created the repository, and can collect its garbage now. */
 	bool user_waits; /* A read or a write is waiting for space. */
 	/* Kubo has unpinned something, and the space is not known to be free yet. */
 	bool has_garbage;
 	bool is_postponed;      /* Garbage stays only because its collection is not urgent yet. */
 	bool is_retrying;       /* Pins that have failed are about to be tried again. */
 	bool is_collecting;     /* see tracker_is_collecting */
-	uint64_t n_collections; /* how many collections of this tracker have ended */
+	uint64_t n_collections; /* how many collections of this tracker Kubo has run to their end */
 	uint64_t n_refusals;    /* how often pins have failed for lack of space */
 };
 

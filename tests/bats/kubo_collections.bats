@@ -49,6 +49,13 @@ start_near_the_limit() {
 	pinfs_start "$M" "$C"
 }
 
+# kubo_start_online: starts a Kubo that searches for missing blocks, although it has no peers.
+kubo_start_online() {
+	"$peers_bin/ipfs" daemon >>"$BATS_FILE_TMPDIR/kubo.log" 2>&1 3>&- &
+	echo $! >"$BATS_FILE_TMPDIR/kubo.pid"
+	wait_for 30 kubo_rpc id
+}
+
 restart_without_the_record() {
 	pinfs_stop "$M"
 	rm "$(find "$C" -name last-collection)"
@@ -99,6 +106,26 @@ restart_without_the_record() {
 	stage "if Kubo dies, the problem names memory"
 	kubo_kill9
 	wait_for 30 grep 'collection has failed.*out of memory' "$M/health/problems"
+}
+
+@test "an urgent collection during which Kubo is killed is repeated when Kubo is back" {
+	local root
+	head -c 3000000 /dev/urandom >garbage
+	garbage=$(ipfs add -Q --pin=false garbage)
+	ipfs config Datastore.StorageMax 3MB
+	kubo_start_online
+	# The collection waits for another program, which pins content that nobody has.
+	root=$(jq -n --arg cid "$(cid_of "which nobody has")" '{link: {"/": $cid}}' | ipfs dag put)
+	kubo_rpc "pin/add?arg=$root&progress=true" -N >progress 3>&- &
+	wait_for 10 grep Progress progress
+	pinfs_start "$M" "$C"
+	wait_for 30 kubo_collects
+	kubo_kill9
+	wait_for 30 jq -e '.peer_map[].error' "$M/ipfs/gc.result"
+	kubo_start
+	wait_for 30 fails kubo_has "$garbage"
+	wait_for 30 jq -e '.peer_map[] | .error == null and .running == null' "$M/ipfs/gc.result"
+	fails grep 'collection has failed' "$M/health/problems"
 }
 
 @test "a collection that reaches repogc_timeout is a problem that names it" {

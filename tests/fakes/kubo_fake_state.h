@@ -21,6 +21,8 @@ struct kubo {
 	struct fake_pin pins[PINS_MAX];
 	size_t n_pins;
 	bool away, closing, collects;
+	struct kubo_repo repo;
+	const char *path;
 	struct {
 		int status;
 		const char *text;

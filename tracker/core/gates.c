@@ -19,7 +19,7 @@ static const unsigned needed_states[JOB_NR] = {
 	[JOB_OPERATION] = IS_NOT_SUSPECT | NO_COLLECTION,
 	/* The tracker's own collection requests its own pass. */
 	[JOB_PARTIAL_PIN] = IS_COMPARED | NO_OWN_COLLECTION,
-	[JOB_COLLECTION] = IS_UP | SIZE_IS_KNOWN | NO_OWN_COLLECTION,
+	[JOB_COLLECTION] = IS_UP | IS_NOT_SUSPECT | SIZE_IS_KNOWN | NO_OWN_COLLECTION,
 	/* A check reads the files of the repository if it knows their path. */
 	[JOB_SCRUB] = IS_COMPARED | IS_NOT_SUSPECT | PATH_IS_KNOWN,
 	[JOB_LEFTOVERS] = IS_COMPARED | NO_COLLECTION,

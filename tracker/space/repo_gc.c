@@ -134,30 +134,67 @@ static void cancel(struct tracker *tracker, enum gc_cancellation reason)
 	cancel_steps(tracker);
 }
 
+/* How a collection has ended. After all but the first, it stays due. */
+enum gc_outcome {
+	GC_FINISHED, /* This includes failures that a repetition would meet again. */
+	GC_GAVE_WAY,
+	GC_WAS_INTERRUPTED,
+	GC_LACKED_KUBO, /* It was requested while Kubo was unavailable. */
+	GC_WAS_BROKEN,  /* see room_note_break */
+};
+
+static enum gc_outcome outcome_of(const struct repo_gc *gc, int status)
+{
+	if (status == -ECANCELED && gc->cancellation == GC_GIVES_WAY)
+		return GC_GAVE_WAY;
+	if (gc->cancellation == GC_IS_INTERRUPTED)
+		return GC_WAS_INTERRUPTED;
+	if (!kubo_monitor_is_connection_error(status))
+		return GC_FINISHED;
+	return gc->found_kubo_up ? GC_WAS_BROKEN : GC_LACKED_KUBO;
+}
+
 static void note_gc_start(struct tracker *tracker)
 {
 	ops_restart_fetches(tracker);
 	repo_gc_publish(tracker);
 	tracker->space.gc.began_ms = clock_mono_ms();
+	tracker->space.gc.found_kubo_up = tracker->monitor.known.up;
 	pthread_mutex_lock(&tracker->lock);
 	tracker->space.awaits_collected_size = true;
 	room_note_start(&tracker->space.state);
 	pthread_mutex_unlock(&tracker->lock);
 }
 
-static void note_gc_end(struct tracker *tracker, bool gave_way)
+static void log_break(const struct backoff *pause)
+{
+	if (pause->length_ms == 0)
+		log_info("the garbage collection has lost its connection to Kubo, and stays due");
+	else
+		log_warn("another garbage collection has lost its connection to Kubo, so automatic "
+			 "ones pause for %lld s; see health/problems",
+			 (long long)(pause->length_ms / 1000));
+}
+
+static void note_gc_end(struct tracker *tracker, enum gc_outcome outcome)
 {
 	struct repo_space *space = &tracker->space;
 
 	pthread_mutex_lock(&tracker->lock);
-	room_note_end(&space->state, space->gc.began_ms, clock_mono_ms(),
-		      gave_way || space->gc.cancellation == GC_IS_INTERRUPTED);
+	room_note_end(&space->state, space->gc.began_ms, clock_mono_ms(), outcome != GC_FINISHED);
+	if (outcome == GC_WAS_BROKEN)
+		room_note_break(&space->state);
 	pthread_mutex_unlock(&tracker->lock);
 	repo_gc_publish(tracker);
-	if (gave_way)
-		log_info("the garbage collection has given way to other work, and stays due");
-	else
+	if (outcome == GC_FINISHED) {
 		space->was_wanted = false;
+	} else if (outcome == GC_GAVE_WAY) {
+		log_info("the garbage collection has given way to other work, and stays due");
+	} else if (outcome == GC_WAS_BROKEN) {
+		if (tracker->facts.is_guarded)
+			log_break(&space->state.pause);
+		kubo_monitor_suspect(tracker); /* The repetition has to wait for Kubo. */
+	}
 	/* A user who has removed the cause of a failure expects the next start to try again. */
 	space->gc.has_record = tracker->facts.is_guarded && space->gc.failure.code == 0;
 	if (space->gc.failure.code != 0)
@@ -235,35 +272,44 @@ static void end_watches(struct list *watches, int status, const struct err *e)
 
 static int start_gc(struct tracker *tracker, enum restoration_occasion occasion, struct err *e);
 
+/* Returns whether Kubo has ended during the call. Kubo sends nothing while it marks, so libcurl may
+ * take the closed connection for a stale one, and report that the next one was refused. A quick
+ * refusal can also mean that Kubo had ended before, so it counts only if it is repeated. */
+static bool has_lost_kubo(const struct repo_space *space, int status)
+{
+	const struct repo_gc *gc = &space->gc;
+
+	if (outcome_of(gc, status) != GC_WAS_BROKEN)
+		return false;
+	return space->state.was_broken ||
+	       (gc->call &&
+		(status == -ECONNRESET || clock_mono_ms() >= gc->began_ms + GC_NOTICED_MS));
+}
+
 /* An automatic collection that has not reached Kubo is only postponed, and the absence of Kubo has
  * its own report. */
-static bool is_gc_failure(const struct repo_gc *gc, int status)
+static bool is_gc_failure(const struct repo_space *space, int status)
 {
 	if (status == 0 || status == -ECANCELED)
 		return false;
-	return gc->call || gc->occasion != RESTORATION_BEFORE_AUTOMATIC_GC ||
+	return has_lost_kubo(space, status) ||
+	       space->gc.occasion != RESTORATION_BEFORE_AUTOMATIC_GC ||
 	       !kubo_monitor_is_connection_error(status);
 }
 
-/* Returns whether Kubo has ended during the call. Kubo sends nothing while it marks, so libcurl may
- * take the closed connection for a stale one, and report that the next one was refused. */
-static bool has_lost_kubo(const struct repo_gc *gc, int status)
-{
-	return status == -ECONNRESET || (kubo_monitor_is_connection_error(status) &&
-					 clock_mono_ms() >= gc->began_ms + GC_NOTICED_MS);
-}
-
 /* Keeps the error @e that has ended the collection. The caller has locked tracker.lock. */
-static void keep_error(struct repo_gc *gc, int status, const struct err *e)
+static void keep_error(struct repo_space *space, int status, const struct err *e)
 {
+	struct repo_gc *gc = &space->gc;
+
 	gc->error = gc->cancellation == GC_IS_DOOMED ? gc->failure : *e;
-	if (!is_gc_failure(gc, status))
+	if (!is_gc_failure(space, status))
 		return;
 	if (gc->failure.code == 0)
 		gc->failure = *e;
 	if (gc->call && status == -ETIMEDOUT)
 		gc->cause = GC_CAUSE_TIMEOUT;
-	else if (gc->call && has_lost_kubo(gc, status))
+	else if (has_lost_kubo(space, status))
 		gc->cause = GC_CAUSE_KUBO_ENDED;
 }
 
@@ -271,23 +317,23 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct repo_space *space = &tracker->space;
-	const bool gave_way = status == -ECANCELED && space->gc.cancellation == GC_GIVES_WAY;
+	const enum gc_outcome outcome = outcome_of(&space->gc, status);
 	struct err failed = { 0 };
 	struct list ended;
 	int r = 0;
 
-	space->gc.n_ended += space->gc.call && !gave_way;
+	space->gc.n_ended += space->gc.call && outcome == GC_FINISHED;
 	list_init(&ended);
 	list_move_all(&space->gc.watches, &ended);
 	pthread_mutex_lock(&tracker->lock);
-	if (gave_way)
+	if (outcome == GC_GAVE_WAY)
 		err_set(&space->gc.error, status, "the collection has given way to other work");
 	else if (status < 0 && e)
-		keep_error(&space->gc, status, e);
+		keep_error(space, status, e);
 	space->gc.call = NULL;
 	facts_set_collection(tracker, false);
 	pthread_mutex_unlock(&tracker->lock);
-	note_gc_end(tracker, gave_way);
+	note_gc_end(tracker, outcome);
 	if (!list_empty(&space->gc.waiting)) {
 		list_move_all(&space->gc.waiting, &space->gc.watches);
 		r = start_gc(tracker, RESTORATION_BEFORE_REQUESTED_GC, &failed);

@@ -8,6 +8,7 @@
  *   - No collection starts while a wrong block is known.
  *   - Only an early collection gives way. It can become urgent or requested, but never early again.
  *   - Giving way is neither a failure nor a finished collection.
+ *   - A collection that loses its connection to Kubo is not finished either, and stays due.
  */
 #pragma once
 
@@ -55,7 +56,8 @@ struct repo_gc {
 	unsigned n_repeats;       /* How often that collection has been repeated (gc_repeat.h). */
 	uint64_t kubo_changes;    /* kubo_monitor.n_changes at the start of the restoration */
 	int64_t began_ms;         /* The monotonic time at which the last collection began. */
-	uint64_t n_ended; /* The number of collections that have ended without giving way. */
+	bool found_kubo_up;       /* Kubo was available at that time. */
+	uint64_t n_ended;         /* The number of collections that Kubo has run to their end. */
 	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
 	 * will observe the next one. */
 	struct list watches, waiting;

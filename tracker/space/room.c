@@ -12,6 +12,7 @@
 #define REST_EARLY_FACTOR 200
 #define REST_WANTED_MS 500
 #define REST_MS 60000
+#define PAUSE_MAX_MS (INT64_C(24) * 60 * 60 * 1000)
 
 static uint64_t lesser(uint64_t a, uint64_t b)
 {
@@ -130,7 +131,9 @@ static int64_t due_ms(const struct room *room, bool is_wanted, bool is_urgent)
 
 int64_t room_collect_ms(const struct room *room, bool is_wanted)
 {
-	return due_ms(room, is_wanted, room_is_urgent(room, is_wanted));
+	const int64_t at_ms = due_ms(room, is_wanted, room_is_urgent(room, is_wanted));
+
+	return at_ms > room->pause.until_ms ? at_ms : room->pause.until_ms;
 }
 
 bool room_is_postponed(const struct room *room, int64_t now_ms)
@@ -149,6 +152,23 @@ void room_note_end(struct room *room, int64_t began_ms, int64_t now_ms, bool gav
 	room->took_ms = now_ms - began_ms;
 	room->gave_way = gave_way;
 	room->has_unpinned |= gave_way;
+	if (gave_way)
+		return;
+	room->was_broken = false;
+	room->pause = (struct backoff){ 0 };
+}
+
+void room_note_break(struct room *room)
+{
+	const int64_t rest_ms = REST_URGENT_FACTOR * room->took_ms;
+	const int64_t doubled_ms = backoff_next_ms(room->pause.length_ms, REST_MS, PAUSE_MAX_MS);
+	const int64_t pause_ms = rest_ms > doubled_ms ? rest_ms : doubled_ms;
+
+	if (room->was_broken) {
+		room->pause.length_ms = pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS;
+		room->pause.until_ms = room->collected_ms + room->pause.length_ms;
+	}
+	room->was_broken = true;
 }
 
 void room_note_size(struct room *room, bool follows_collection)

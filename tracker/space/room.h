@@ -21,6 +21,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "util/backoff.h"
+
 /* The measurements that the rules depend on. All sizes are in bytes. */
 struct room {
 	bool guarded;          /* pinfs created the repository, so all limits apply. */
@@ -40,9 +42,12 @@ struct room {
 	/* pinfs has started since then, so it may have missed an unpin. That suspicion is worth a
 	 * collection only if a pin or a user lacks room. */
 	bool has_restarted;
-	/* The last collection was cancelled, and stays due. The two sizes above are then those of
-	 * the collection before it. */
+	/* The last collection was cancelled or broken, and stays due. The two sizes above are then
+	 * those of the collection before it. */
 	bool gave_way;
+	/* A collection was broken, and none has run to its end since (room_note_break). */
+	bool was_broken;
+	struct backoff pause; /* No collection is due during this pause. */
 };
 
 /* Returns how many bytes pins may still add; negative if they have exceeded their limit. */
@@ -89,7 +94,8 @@ int64_t room_collect_ms(const struct room *room, bool is_wanted);
  * the last collection. */
 bool room_is_urgent(const struct room *room, bool is_wanted);
 
-/* Returns whether a collection would be due at the monotonic time @now_ms, if it were not early. */
+/* Returns whether a collection would be due at the monotonic time @now_ms, if it were not early,
+ * and collections did not pause. */
 bool room_is_postponed(const struct room *room, int64_t now_ms);
 
 /* Updates the schedule at the start of a collection. */
@@ -97,6 +103,16 @@ void room_note_start(struct room *room);
 
 /* Updates the schedule at the end of a collection, with its monotonic times. */
 void room_note_end(struct room *room, int64_t began_ms, int64_t now_ms, bool gave_way);
+
+/*
+ * Records that the collection which has just ended was *broken*: Kubo has ended before it had
+ * answered. Call it after room_note_end with @gave_way.
+ *
+ * The collection itself may have ended Kubo, by taking all memory. So from the second break in a
+ * row, collections pause for a minute, or for the rest of an urgent collection if that is longer.
+ * The pause doubles with each further break, up to a day.
+ */
+void room_note_break(struct room *room);
 
 /* Updates the schedule after @repo_size and @inode_bytes were set. @follows_collection says that
  * they are the first ones since room_note_end. */

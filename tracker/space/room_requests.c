@@ -20,7 +20,8 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 
 	pthread_mutex_lock(&tracker->lock); /* tracker_room_pass changes the state on any thread. */
 	*ret = (struct tracker_room){
-		.is_guarded = tracker->facts.is_guarded && !tracker_collections_wait(tracker),
+		.is_guarded = tracker->facts.is_guarded && !tracker_collections_wait(tracker) &&
+			      clock_mono_ms() >= space->state.pause.until_ms,
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
 		.has_garbage =
 		    space->state.has_unpinned || space->state.has_restarted || space->awaits_size,
@@ -63,9 +64,8 @@ static void note_request(struct repo_space *space)
 }
 
 /* Requests a garbage collection. Returns whether waiting can help: because of one that begins
- * before the monotonic time @until_ms, or with @expects_room. */
-static bool want_room(struct tracker *tracker, const struct room *room, int64_t until_ms,
-		      bool expects_room)
+ * soon, or with @expects_room. */
+static bool want_room(struct tracker *tracker, const struct room *room, bool expects_room)
 {
 	struct repo_space *space = &tracker->space;
 	bool may_get_room;
@@ -78,7 +78,7 @@ static bool want_room(struct tracker *tracker, const struct room *room, int64_t 
 	     space->state.collected_ms != room->collected_ms ||
 	     /* The size of the repository is not up to date yet. */
 	     clock_now_ns() - tracker->monitor.known.repo_ns > ROOM_ASKED_MS * NS_PER_MS ||
-	     room_collect_ms(room, true) < until_ms);
+	     room_collect_ms(room, true) < clock_mono_ms() + PATIENCE_MS);
 	may_get_room &= !tracker->monitor.known.repo_error[0];
 	pthread_mutex_unlock(&tracker->lock);
 	return may_get_room;
@@ -107,10 +107,9 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 		return 0;
 	/* The usual pause between two collections could be longer than the caller waits. */
 	pthread_mutex_lock(&tracker->lock);
-	tracker->space.state.took_ms = 0;
+	room.took_ms = tracker->space.state.took_ms = 0;
 	pthread_mutex_unlock(&tracker->lock);
-	if (room.guarded && kubo_damage_counts().wrong == 0 &&
-	    want_room(tracker, &room, INT64_MAX, false))
+	if (room.guarded && kubo_damage_counts().wrong == 0 && want_room(tracker, &room, false))
 		return err_set(e, -EAGAIN, "Kubo's disk %s, and its garbage is being collected",
 			       shortage_of(&room));
 	if (room.is_inode_bound)
@@ -149,8 +148,7 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 	if (room_for_users(&room) >= (int64_t)bytes)
 		return 0;
 	atomic_store(&space->lacked_ms, clock_mono_ms());
-	if (want_room(tracker, &room, clock_mono_ms() + PATIENCE_MS,
-		      atomic_load(&space->expects_room)))
+	if (want_room(tracker, &room, atomic_load(&space->expects_room)))
 		return err_set(e, -EAGAIN,
 			       "Kubo's disk %s: try again when its garbage is collected",
 			       shortage_of(&room));

@@ -233,15 +233,23 @@ static void a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_re
 	await_collection(3, MINUTE);
 }
 
-static void if_kubo_dies_during_a_collection_the_problem_names_memory(void)
+static void if_kubo_dies_during_two_collections_they_pause_and_the_problem_names_memory(void)
 {
 	share_a_folder(1);
 	begin_collection_at(URGENT_PERCENT);
-	stop_kubo(alice);
-	start(alice);
-	wait_for(COLLECTION_TIME);
-	expect_collections(1, true);
+	for (unsigned number = 1; number <= 2; number++) {
+		await_collection(number, MINUTE);
+		wait_for(MINUTE);
+		stop_kubo(alice);
+		start(alice);
+	}
+	wait_for(15 * MINUTE);
+	expect_collections(2, true);
 	expect_failure("run out of memory");
+	await_collection(3, 10 * MINUTE);
+	wait_for(COLLECTION_TIME + MINUTE);
+	expect_collections(3, false);
+	expect_no_failure();
 }
 
 static void no_version_ends_while_an_early_collection_is_put_off(void)
@@ -302,7 +310,7 @@ const struct scenario collection_scenarios[] = {
 	SCENARIO(an_urgent_collection_that_a_stop_has_interrupted_follows_the_next_start),
 	SCENARIO(a_collection_stops_at_the_first_hole_and_works_when_all_holes_have_frames),
 	SCENARIO(a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_repeats_it),
-	SCENARIO(if_kubo_dies_during_a_collection_the_problem_names_memory),
+	SCENARIO(if_kubo_dies_during_two_collections_they_pause_and_the_problem_names_memory),
 	SCENARIO(no_version_ends_while_an_early_collection_is_put_off),
 	SCENARIO(edits_requests_and_crashes_at_any_moment_of_a_collection_lose_nothing),
 	{ NULL },

@@ -9,6 +9,9 @@ foreach name : ['tracker', 'tracker_keep', 'tracker_lanes', 'tracker_nodes', 'tr
   test(name, executable('test_' + name, 'test_' + name + '.c', objects: tracker_objects,
     dependencies: [tracker_dep, sodium, uv, unit], link_args: tracker_wraps), suite: 'unit', env: test_env, protocol: 'tap')
 endforeach
+test('tracker_space', executable('test_tracker_space', 'test_tracker_space.c', objects: tracker_objects,
+  dependencies: [tracker_dep, sodium, uv, unit], link_args: tracker_wraps + ['-Wl,--wrap=statvfs64']),
+  suite: 'unit', env: test_env, protocol: 'tap')
 foreach name, suites : { 'gc_record': one_thread, 'gc_year': one_thread_bulk, 'kubo_self': one_thread, 'room': one_thread }
   test('tracker_' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: [tracker_dep, sodium, uv, unit]),
     suite: suites, env: test_env, protocol: 'tap')

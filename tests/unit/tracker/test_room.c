@@ -128,6 +128,31 @@ TEST(a_collection_that_gave_way_stays_due_and_rests_until_it_is_urgent)
 	assert_int_equal(0, room_collect_ms(&room, false));
 }
 
+/* Lets Kubo end during a collection of @took_ms. Returns the time until the next urgent one. */
+static int64_t pause_after_break(struct room *room, int64_t took_ms)
+{
+	room_note_start(room);
+	room_note_end(room, -took_ms, 0, true);
+	room_note_break(room);
+	room_note_size(room, true);
+	return room_collect_ms(room, true);
+}
+
+TEST(collections_pause_from_the_second_break_in_a_row_for_up_to_a_day)
+{
+	struct room room = near_the_limit(500 * MB, 990 * MB);
+
+	assert_int_equal(0, pause_after_break(&room, 1000));
+	assert_int_equal(MINUTE_MS, pause_after_break(&room, 1000));
+	assert_int_equal(2 * MINUTE_MS, pause_after_break(&room, 1000));
+	assert_int_equal(20 * MINUTE_MS, pause_after_break(&room, MINUTE_MS));
+	assert_int_equal(40 * MINUTE_MS, pause_after_break(&room, 1000));
+	assert_int_equal(MINUTE_MS * 60 * 24, pause_after_break(&room, 180 * MINUTE_MS));
+	room_note_start(&room);
+	room_note_end(&room, 0, 0, false);
+	assert_int_equal(0, pause_after_break(&room, 1000));
+}
+
 TEST(tiny_blocks_that_take_the_inodes_are_collected_once)
 {
 	struct room room = small_disk(MB / 10, 75 * MB);
