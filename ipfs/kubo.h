@@ -166,6 +166,11 @@ int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *
  * the same CID, which needs Kubo's pin lock but changes nothing. */
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
+/* Starts a call that ends as soon as no garbage collection runs or waits to run. Unlike
+ * kubo_pin_lock, it does not queue behind other changes of pins, each of which syncs Kubo's disk.
+ * It sends a dag/import of an empty file, which takes only the lock that keeps collections out. */
+int kubo_gc_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
+
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
  * down. A shutdown can take hours, and kubo_id cannot detect it, because Kubo still answers the
  * RPC call "id". */

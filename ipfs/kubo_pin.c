@@ -153,6 +153,21 @@ int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call
 			   done, arg, ret_call);
 }
 
+int kubo_gc_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .stream = true,
+						  .value = probe_value,
+						  .done = probe_done };
+	struct kubo_call *call =
+	    kubo_call_new(kubo, sizeof(*call), &ops, "dag/import?pin-roots=true", arg);
+
+	if (!call)
+		return -ENOMEM;
+	call->done = done;
+	call->file = (struct http_file){ "", 0 };
+	return kubo_call_start(call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
 int kubo_pins_ready(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	return start_probe(kubo, "pin/ls?arg=" KUBO_LOCK_CID "&type=recursive", done, arg,

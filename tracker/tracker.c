@@ -34,7 +34,7 @@ static void interrupt_stalled_pins(struct tracker *tracker)
 	if (tracker->closing || tracker->monitor.is_suspect)
 		return;
 	/* A garbage collection waits for each pin/add, and deletes what a walk fetches. */
-	if (facts_kubo_is_collecting(tracker))
+	if (facts_kubo_is_blocked(tracker))
 		ops_restart_fetches(tracker);
 	else
 		ops_end_turns(tracker);
@@ -47,7 +47,7 @@ static bool is_working(struct tracker *tracker)
 
 	return !tracker->monitor.known.up || !list_empty(&tracker->ops.all) ||
 	       tracker->reconciler.is_deferred || !list_empty(&tracker->rechecks.running) ||
-	       scrub_is_running(tracker) || facts_kubo_is_collecting(tracker) ||
+	       scrub_is_running(tracker) || facts_kubo_is_blocked(tracker) ||
 	       damage.wrong + damage.unreadable > 0 || damage.missing > tracker->partials.lost.n;
 }
 

@@ -46,6 +46,7 @@ collects() {
 	touch "$M/pins/$cid.json"
 	stays 15 fails status_is "$cid" error # longer than pin_timeout
 	status_is "$cid" queued
+	grep 'Kubo has been collecting garbage' "$M/health/problems"
 	kill "$endless"
 	wait_for 20 status_is "$cid" pinned
 	kubo_pinned "$cid" recursive

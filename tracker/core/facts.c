@@ -28,7 +28,12 @@ void facts_set_collection(struct tracker *tracker, bool is_running)
 
 bool facts_kubo_is_collecting(const struct tracker *tracker)
 {
-	return tracker->facts.runs_collection || tracker->monitor.is_locked;
+	return tracker->facts.runs_collection || tracker->monitor.is_collecting;
+}
+
+bool facts_kubo_is_blocked(const struct tracker *tracker)
+{
+	return tracker->facts.runs_collection || tracker->monitor.is_blocked;
 }
 
 void facts_set_scrub(struct tracker *tracker, int64_t began_ns, bool is_backdating)

@@ -41,6 +41,9 @@ void facts_set_collection(struct tracker *tracker, bool is_running);
 /* Returns whether Kubo is collecting garbage, whoever has started the collection. */
 bool facts_kubo_is_collecting(const struct tracker *tracker);
 
+/* Returns whether Kubo changes no pins now, because it is collecting garbage or hangs. */
+bool facts_kubo_is_blocked(const struct tracker *tracker);
+
 /* Records the start of the last scrub, and whether it is still backdating earlier checks. */
 void facts_set_scrub(struct tracker *tracker, int64_t began_ns, bool is_backdating);
 

@@ -14,7 +14,10 @@
 #define BACKOFF_MIN_MS 1000
 #define BACKOFF_MAX_MS 2000
 #define PROBE_MS 15000 /* Half the TTL of the metric freespace. */
-#define LOCKED_MS 1900 /* Slightly less than two seconds, since it is checked each second. */
+/* These times of the call for the lock are just under whole seconds, since they are checked each
+ * second. */
+#define OVERDUE_MS 900
+#define BLOCKED_MS 1900
 /* Kubo hangs if a check takes this long. The timeout of that request is several minutes. */
 #define HANGS_MS 10000
 #define LASTING_MS 10000 /* An error that the next regular check gets again is a lasting one. */
@@ -306,6 +309,9 @@ static void on_id(void *arg, int status, const struct kubo_id *id, const struct 
 	monitor->id_call = NULL;
 	if (status == 0)
 		note_id(tracker, id);
+	if (status == 0 && monitor->alive_ms == 0 &&
+	    clock_mono_ms() - monitor->lock_ms >= OVERDUE_MS)
+		monitor->alive_ms = clock_mono_ms();
 	if (status < 0 || tracker->closing || (monitor->known.up && !monitor->is_suspect) ||
 	    kubo_pins_ready(tracker->opt.kubo, on_ready, tracker, &monitor->id_call) < 0)
 		end_check(tracker, status, e);
@@ -352,34 +358,56 @@ void kubo_monitor_note_restart(struct tracker *tracker)
 static void on_lock(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
+	struct kubo_monitor *monitor = &tracker->monitor;
 
-	tracker->monitor.lock_call = NULL;
-	/* After a timeout, Kubo still has the lock, and the next call waits for it. */
-	if (tracker->monitor.is_locked && status != -ETIMEDOUT) {
+	monitor->lock_call = NULL;
+	if (monitor->is_collecting && status == 0)
 		log_info("Kubo has finished its garbage collection");
-		tracker->monitor.is_locked = false;
-	}
+	/* After a timeout, Kubo still has the lock, and the next call waits for it. */
+	if (status != -ETIMEDOUT)
+		monitor->is_blocked = monitor->is_collecting = false;
 	runtime_schedule(tracker);
 	runtime_unref(tracker);
+}
+
+/* Draws the conclusions from the time for which the call for the lock has been waiting. */
+static void judge_lock_call(struct tracker *tracker)
+{
+	struct kubo_monitor *monitor = &tracker->monitor;
+	const int64_t now = clock_mono_ms(), waited_ms = now - monitor->lock_ms;
+
+	if (waited_ms >= BLOCKED_MS && waited_ms >= 4 * tracker->ops.usual_ms)
+		monitor->is_blocked = true;
+	if (monitor->is_collecting || waited_ms < OVERDUE_MS)
+		return;
+	if (monitor->alive_ms == 0) {
+		if (monitor->known.up)
+			ask_id(tracker);
+		return;
+	}
+	/* A Kubo that resumes after a hang may send its ID just before the other answer. */
+	if (monitor->is_blocked && now - monitor->alive_ms >= OVERDUE_MS) {
+		log_info("Kubo collects garbage: pins wait until it has finished");
+		monitor->is_collecting = true;
+	}
 }
 
 void kubo_monitor_probe_lock(struct tracker *tracker)
 {
 	struct kubo_monitor *monitor = &tracker->monitor;
-	int64_t now = clock_mono_ms();
 
-	if (monitor->lock_call && !monitor->is_locked && now - monitor->lock_ms >= LOCKED_MS &&
-	    now - monitor->lock_ms >= 4 * tracker->ops.usual_ms) {
-		log_info("Kubo collects garbage: pins wait until it has finished");
-		monitor->is_locked = true;
+	if (monitor->lock_call) {
+		judge_lock_call(tracker);
+		return;
 	}
-	if (monitor->lock_call || tracker->facts.runs_collection || !monitor->known.up ||
-	    monitor->is_suspect || (!monitor->is_locked && !ops_have_stalled_pin(tracker)))
+	if (tracker->facts.runs_collection || !monitor->known.up || monitor->is_suspect ||
+	    (!monitor->is_blocked && !ops_have_stalled_pin(tracker)))
 		return;
 	runtime_ref(tracker);
-	if (kubo_pin_lock(tracker->opt.kubo, on_lock, tracker, &monitor->lock_call) < 0)
+	if (kubo_gc_lock(tracker->opt.kubo, on_lock, tracker, &monitor->lock_call) < 0)
 		runtime_unref(tracker);
-	monitor->lock_ms = now;
+	monitor->lock_ms = clock_mono_ms();
+	monitor->alive_ms = 0;
 }
 
 /* ---- start and stop ---- */

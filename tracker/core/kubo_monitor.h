@@ -17,13 +17,17 @@
  * round. Unpins resume at once, and so do the pins that a user has added through this peer. Pins
  * from other members or from an import wait for the round, since Kubo may have them already.
  *
- * Kubo also collects garbage by itself when its disk is nearly full. The collection needs Kubo's
- * pin lock, so it first waits for the running pin/add requests. Further pin requests block until
- * the collection ends. To detect this, the monitor makes a call that needs the pin lock, each
- * second while a pin is stalled (makes no progress). If that call takes two seconds, the tracker
- * assumes a collection. The tracker then cancels the stalled pins, because the collection would
- * have to wait for them. It also pauses the queue until the monitor's call ends. After that, the
- * cancelled pins start again.
+ * Kubo also collects garbage by itself when its disk is nearly full, and does not report that. The
+ * collection needs a lock, so it first waits for the running pin/add requests. Further pin requests
+ * block until the collection ends. To detect this, the monitor makes a call that waits only for
+ * that lock (kubo_gc_lock), each second while a pin is stalled (makes no progress).
+ *
+ * If that call takes two seconds, Kubo is *blocked*. The tracker then cancels the running fetches,
+ * because a collection would have to wait for them. It also pauses the queue until the monitor's
+ * call ends. After that, the cancelled pins start again.
+ *
+ * A Kubo that hangs is blocked too. So the monitor reports a collection only if Kubo has sent its
+ * ID while the call was waiting.
  */
 #pragma once
 
@@ -67,12 +71,14 @@ struct kubo_monitor {
 	 * - @stat_call asks for the size of the repository.
 	 * - @folders_call asks when and how Kubo splits large folders into shards.
 	 * - @path_call asks for the path of the repository.
-	 * - @lock_call waits for Kubo's pin lock. */
+	 * - @lock_call waits for the lock of a garbage collection. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
 	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
-	/* @lock_call has waited for Kubo's pin lock for so long that Kubo must be collecting
-	 * garbage. */
-	bool is_locked;
+	/* The monotonic time at which Kubo has sent its ID although @lock_call was overdue, or 0.
+	 */
+	int64_t alive_ms;
+	bool is_blocked;    /* @lock_call has waited for so long that pins have to wait too. */
+	bool is_collecting; /* Kubo is blocked by a garbage collection, and does not just hang. */
 };
 
 /* Initializes the monitor, and schedules the first request for Kubo's ID. @events is borrowed. */

@@ -235,7 +235,7 @@ static void wake_pins(struct tracker *tracker, const struct room *room)
 	if (left < space->least)
 		space->least = left;
 	space->is_retry_due = space->has_refused && left > 0 && left > space->least + noise;
-	if (!space->is_retry_due || facts_kubo_is_collecting(tracker) ||
+	if (!space->is_retry_due || facts_kubo_is_blocked(tracker) ||
 	    !reconcile_has_rested(tracker, WAKE_MIN_MS, WAKE_SHARE))
 		return;
 	space->has_refused = space->is_retry_due = false;

@@ -156,6 +156,17 @@ TEST_WITH(the_lock_for_pins_is_free_when_kubo_answers, fix_setup, fix_teardown)
 	wants_request(f, "pin/update?arg=bafkqaaa&arg=bafkqaaa&unpin=false");
 }
 
+TEST_WITH(no_collection_runs_when_kubo_answers_an_empty_import, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = { HEAD(200), { FAKE_END } };
+	struct fix *f = *state;
+	struct got g = { .f = f };
+
+	fix_serve(f, "/api/v0/dag/import", steps);
+	assert_int_equal(kubo_gc_lock(f->kubo, got_done, &g, NULL), 0);
+	wants_ok(&g);
+}
+
 TEST_WITH(pin_rm_is_refused_when_disabled, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "tests/unit/tracker/tracker_fixture.h"
+#include "tracker/space.h"
 
 #define PLACES 4
 
@@ -362,6 +363,44 @@ TEST_WITH(pins_wait_while_kubo_collects_garbage, fix_setup, fix_teardown)
 	kubo_fake_collect(f->kubo, false);
 	pass(f, 1);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
+}
+
+TEST_WITH(pins_that_kubo_changes_slowly_are_no_garbage_collection, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_LOCK, true);
+	hold_content(f, 1);
+	pass(f, 5);
+	assert_false(tracker_is_collecting(f->t));
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
+	fix_add(f, 1);
+	settle(f);
+	assert_int_equal(2, kubo_fake_open(f->kubo)); /* Neither pin waits or was cancelled. */
+}
+
+TEST_WITH(pins_wait_for_a_kubo_that_hangs_but_that_is_no_garbage_collection, fix_setup,
+	  fix_teardown)
+{
+	struct fix *f = *state;
+	uint64_t serial;
+
+	fix_run(f);
+	kubo_fake_collect(f->kubo, true);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ID, true);
+	serial = fix_add(f, 7);
+	pass(f, 20);
+	assert_false(tracker_is_collecting(f->t));
+	assert_int_equal(2, kubo_fake_open(f->kubo)); /* for the lock and for the ID */
+	assert_int_equal(0, fix_status(f, serial).attempts);
+
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ID, false);
+	settle(f);
+	fix_pass(f, 0);
+	assert_false(tracker_is_collecting(f->t));
+	pass(f, 1);
+	assert_true(tracker_is_collecting(f->t));
 }
 
 TEST_WITH(a_garbage_collection_does_not_wait_for_missing_content, fix_setup, fix_teardown)

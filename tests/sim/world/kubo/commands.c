@@ -475,6 +475,12 @@ static int64_t import_blocks(struct command *command)
 	return reply(command, json_pack("{s{s{ss}}}", "Root", "Cid", "/", cid_text(&root).s));
 }
 
+/* A peer sends an empty file only to wait for the end of a collection. */
+static int64_t import_file(struct command *command)
+{
+	return command->upload.len > 0 ? import_blocks(command) : refuse(command, "EOF");
+}
+
 /* ---- the life of a command ---- */
 
 static const struct {
@@ -487,7 +493,7 @@ static const struct {
 	{ "block/stat", describe_block },
 	{ "config", show_defaults },
 	{ "dag/export", export_tree },
-	{ "dag/import", import_blocks },
+	{ "dag/import", import_file },
 	{ "diag/cmds", list_commands },
 	{ "diag/sys", show_defaults },
 	{ "id", show_id },
