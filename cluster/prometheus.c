@@ -92,11 +92,12 @@ static int write_kubo_counts(const struct cluster *cluster, struct buf *out)
 static int write_disk(struct cluster *cluster, const struct tracker_kubo *kubo, struct buf *out)
 {
 	bool size = strcmp(cluster_options(cluster)->informer->disk_metric, "reposize") == 0;
-	int64_t free_bytes = (int64_t)(kubo->repo.storage_max - kubo->repo.repo_size);
+	const uint64_t usable_max = tracker_kubo_usable_max(kubo);
+	int64_t free_bytes = (int64_t)(usable_max - kubo->repo.repo_size);
 
 	if (kubo->repo_ns == 0)
 		return 0;
-	if (kubo->repo.repo_size > kubo->repo.storage_max)
+	if (kubo->repo.repo_size > usable_max)
 		free_bytes = 0;
 	return gauge(out, "ipfscluster_informer_disk",
 		     "The metric value weight issued by disk informer",

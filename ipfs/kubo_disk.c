@@ -471,3 +471,31 @@ bool kubo_disk_blocks(const struct path *repository, struct path *ret)
 	json_decref(spec);
 	return found;
 }
+
+/* Returns the datastore at @mountpoint in the list @mounts, or NULL. */
+static const json_t *find_mount(const json_t *mounts, const char *mountpoint)
+{
+	for (size_t i = 0; i < json_array_size(mounts); i++) {
+		const json_t *mount = json_array_get(mounts, i);
+		const char *at = json_string_value(json_object_get(mount, "mountpoint"));
+
+		if (at && strcmp(at, mountpoint) == 0)
+			return mount;
+	}
+	return NULL;
+}
+
+bool kubo_disk_block_store(const struct path *repository, struct path *ret)
+{
+	json_t *spec = kubo_disk_document(repository->s, "datastore_spec");
+	const json_t *mounts = json_object_get(spec, "mounts");
+	const json_t *store = mounts ? find_mount(mounts, "/blocks") : spec;
+	const char *name =
+	    json_string_value(json_object_get(store ? store : find_mount(mounts, "/"), "path"));
+	const bool found = name != NULL;
+
+	if (found)
+		*ret = name[0] == '/' ? path_in(name, ".") : path_in(repository->s, name);
+	json_decref(spec);
+	return found;
+}

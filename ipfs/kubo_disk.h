@@ -118,3 +118,7 @@ bool kubo_disk_is_own(const struct path *repository);
  * supported, in which that folder is blocks/ in the repository. Returns false if the repository has
  * another layout. */
 bool kubo_disk_blocks(const struct path *repository, struct path *ret);
+
+/* Stores the path of the datastore that has the blocks in @ret, with any layout of the repository.
+ * Returns false if that datastore has no folder, as with a plugin for S3, or is unknown. */
+bool kubo_disk_block_store(const struct path *repository, struct path *ret);

@@ -32,8 +32,9 @@ struct tracker_kubo {
 	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
 	struct kubo_repo repo;
 	/* The part of repo.storage_max, in bytes, that pins cannot use because the disk fills up
-	 * first. It is 0 unless pinfs created the repository. */
+	 * first. It is 0 if pinfs cannot read the repository. */
 	uint64_t beyond_disk;
+	bool is_guarded; /* pinfs has created the repository, and manages its space. */
 	/* About this many bytes of the repository only pass through it (tracker_room_pass). */
 	uint64_t passing;
 	uint64_t restoring; /* see tracker_room_restore */
@@ -48,6 +49,15 @@ struct tracker_kubo {
 
 /* Copies the cached information about Kubo to @ret. Any thread may call it. */
 void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret);
+
+/* Returns the limit of the repository that this peer announces: Kubo's own limit, or less if the
+ * disk fills up first. Any thread may call it. */
+static inline uint64_t tracker_kubo_usable_max(const struct tracker_kubo *kubo)
+{
+	return kubo->repo.storage_max > kubo->beyond_disk
+		   ? kubo->repo.storage_max - kubo->beyond_disk
+		   : 0;
+}
 
 /* Sets @ret to Kubo's peer ID, or to an empty ID if it is unknown. Any thread may call it. */
 void tracker_kubo_peer(const struct tracker_kubo *kubo, struct peerid *ret);

@@ -230,8 +230,9 @@ bool parcel_is_crowded(const struct parcel *parcel)
 	if (parcel->pinned_bytes < CROWDED_BYTES_MIN)
 		return false;
 	tracker_kubo(cluster_tracker(parcel->peer->cluster), &kubo);
-	return kubo.repo_known && kubo.repo.repo_size + kubo.beyond_disk + parcel->pinned_bytes >
-				      kubo.repo.storage_max;
+	return kubo.repo_known &&
+	       kubo.repo.repo_size + parcel->pinned_bytes >
+		   (kubo.is_guarded ? tracker_kubo_usable_max(&kubo) : kubo.repo.storage_max);
 }
 
 /* Unpins the temporary pins in place of a tracker with unpin_disable, which is meant for the pins

@@ -222,11 +222,18 @@ rewrite() {
 	grep -x precious "$F2/~versions"/*/thesis/text
 }
 
-@test "another repository is not collected, but does not fill up with a folder that is larger than the disk" {
+# announces_its_disk: whether host 1 knows the free space of host 2 as that of its disk, within 2 MiB.
+announces_its_disk() {
+	jq -e --arg id "$(peer_id 2)" --argjson free "$(free_mib)" \
+		'any(.peer == $id and (.weight / 1048576 - $free | fabs) < 2)' "$(mnt 1)/health/metrics/freespace.json"
+}
+
+@test "another repository announces the space of its disk, is not collected, and does not fill up with a larger folder" {
 	local garbage
 	rm "$disk/kubo/created-by-pinfs"
 	garbage=$(kubo_add 2 garbage)
 	start_crdt
+	wait_for 20 announces_its_disk
 	mkdir "$F1/sparse"
 	truncate -s 100M "$F1/sparse/zeros"
 	sync "$F1/sparse"

@@ -30,6 +30,7 @@ void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret)
 	memcpy(ret, &tracker->monitor.known,
 	       offsetof(struct tracker_kubo, addresses) + strlen(tracker->monitor.known.addresses) +
 		   1);
+	ret->is_guarded = tracker->facts.is_guarded;
 	pthread_mutex_unlock(&tracker->lock);
 	ret->hangs = ret->checking_ms != 0 && clock_mono_ms() - ret->checking_ms >= HANGS_MS;
 }

@@ -43,15 +43,27 @@ bool tracker_lacks_inodes(struct tracker *tracker)
 
 /* ---- the repository ---- */
 
+/* Kubo may have reported its size before its path, so the space is announced again. */
+static void set_block_store(struct tracker *tracker, const struct path *block_store)
+{
+	if (strcmp(tracker->space.block_store.s, block_store->s) == 0)
+		return;
+	tracker->space.block_store = *block_store;
+	tracker_ask_repo(tracker);
+}
+
 void repo_space_locate(struct tracker *tracker)
 {
 	struct kubo_sync kubo = { .ipfs_path = tracker->monitor.ipfs_path };
-	struct path repository, blocks = { "" };
+	struct path repository, blocks = { "" }, block_store = { "" };
 	struct stat own, theirs;
 	bool found;
 
 	memcpy(kubo.id, tracker->monitor.known.id, sizeof(kubo.id));
-	found = kubo_sync_find(&kubo, &repository) && kubo_disk_blocks(&repository, &blocks);
+	found = kubo_sync_find(&kubo, &repository);
+	if (found)
+		kubo_disk_block_store(&repository, &block_store);
+	found = found && kubo_disk_blocks(&repository, &blocks);
 	pthread_mutex_lock(&tracker->lock);
 	if (found)
 		facts_set_repository(tracker, &repository, &blocks, kubo_disk_is_own(&repository));
@@ -62,6 +74,7 @@ void repo_space_locate(struct tracker *tracker)
 				     own.st_dev == theirs.st_dev;
 	pthread_mutex_unlock(&tracker->lock);
 	lost_pins_locate(tracker, tracker->facts.is_guarded ? &repository : NULL);
+	set_block_store(tracker, &block_store);
 }
 
 bool repo_space_is_unknown(const struct tracker *tracker)
@@ -98,15 +111,29 @@ bool repo_space_has_fetched(const struct op *op)
 
 /* ---- the size ---- */
 
-static void note_usable(struct tracker *tracker)
+/* Returns how many bytes pins can still add, or INT64_MAX if the disk is unknown. Only a guarded
+ * repository has a reserve. */
+static int64_t measure_usable(struct tracker *tracker)
 {
+	struct disk_space disk;
 	struct room room;
-	int64_t beyond = 0;
 
 	if (tracker->facts.is_guarded && tracker_room_measure(tracker, &room))
-		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
-			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
-	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
+		return room_for_pins(&room) > 0 ? room_for_pins(&room) : 0;
+	if (tracker->space.block_store.s[0] &&
+	    disk_space_measure(tracker->space.block_store.s, &disk) && disk.free < INT64_MAX)
+		return (int64_t)disk.free;
+	return INT64_MAX;
+}
+
+static void note_usable(struct tracker *tracker)
+{
+	const struct kubo_repo *repo = &tracker->monitor.known.repo;
+	const int64_t in_limit = (int64_t)repo->storage_max - (int64_t)repo->repo_size;
+	const int64_t usable = measure_usable(tracker);
+
+	kubo_monitor_set_beyond_disk(tracker,
+				     in_limit > usable ? (uint64_t)(in_limit - usable) : 0);
 }
 
 /* Reduces the passing bytes by what the repository has lost, whoever has collected it. The caller

@@ -8,6 +8,7 @@
 #include "tests/lib/folder.h"
 #include "tests/lib/problems.h"
 #include "tests/unit/tracker/tracker_fixture.h"
+#include "tracker/kubo.h"
 #include "tracker/space.h"
 
 #define MB UINT64_C(1000000)
@@ -29,9 +30,7 @@ int __wrap_statvfs64(const char *path, struct statvfs *ret);
 
 int __wrap_statvfs64(const char *path, struct statvfs *ret)
 {
-	const char *name = strrchr(path, '/');
-
-	if (!name || strcmp(name + 1, repository.content) != 0)
+	if (!strstr(path, repository.content))
 		return __real_statvfs64(path, ret);
 	*ret = (struct statvfs){ .f_frsize = 1,
 				 .f_blocks = DISK_SIZE,
@@ -90,6 +89,92 @@ static struct tracker_room room_of(struct fix *f)
 static unsigned n_collections(struct fix *f)
 {
 	return kubo_fake_calls(f->kubo, KUBO_FAKE_GC);
+}
+
+/* ---- the announced space ---- */
+
+/* Returns the free space that the peer announces for a repository of 10 MB with this @limit. */
+static uint64_t announced(struct fix *f, uint64_t limit)
+{
+	struct tracker_kubo kubo;
+
+	kubo_fake_size(f->kubo, 10 * MB, limit);
+	if (f->t)
+		fix_close(f);
+	f->closed = false;
+	fix_run(f);
+	tracker_kubo(f->t, &kubo);
+	return tracker_kubo_usable_max(&kubo) - kubo.repo.repo_size;
+}
+
+TEST_WITH(a_peer_announces_at_most_its_disk_and_a_reserve_only_in_its_own_repository, setup,
+	  teardown)
+{
+	struct fix *f = *state;
+
+	assert_int_equal(90 * MB, announced(f, 100 * MB));
+	assert_int_equal(500 * MB, announced(f, 10000 * MB));
+	assert_int_equal(500 * MB, announced(f, KUBO_NO_LIMIT));
+	guard_repository();
+	assert_int_equal(300 * MB, announced(f, 10000 * MB));
+}
+
+TEST_WITH(the_disk_of_the_datastore_with_the_blocks_counts, setup, teardown)
+{
+	static const char *const specs[] = {
+		"{\"path\":\"large\",\"type\":\"pebbleds\"}",
+		"{\"mounts\":[{\"mountpoint\":\"/\",\"path\":\"large\"}]}",
+		"{\"mounts\":[{\"mountpoint\":\"/\",\"path\":\"datastore\"},"
+		"{\"mountpoint\":\"/blocks\",\"path\":\"/mnt/large\"}]}",
+	};
+
+	repository.content = "large";
+	for (size_t i = 0; i < ARRAY_LEN(specs); i++) {
+		folder_put(repository.folder, "datastore_spec", specs[i]);
+		assert_int_equal(500 * MB, announced(*state, 10000 * MB));
+	}
+}
+
+TEST_WITH(a_peer_that_cannot_measure_the_disk_announces_the_limit_of_kubo, setup, teardown)
+{
+	struct fix *f = *state;
+
+	kubo_fake_repository(f->kubo, "/in/a/container");
+	assert_int_equal(9990 * MB, announced(f, 10000 * MB));
+	kubo_fake_repository(f->kubo, repository.folder);
+	repository.content = "datastore";
+	folder_put(repository.folder, "datastore_spec",
+		   "{\"mounts\":[{\"mountpoint\":\"/blocks\",\"bucket\":\"s3\"},"
+		   "{\"mountpoint\":\"/\",\"path\":\"datastore\"}]}");
+	assert_int_equal(9990 * MB, announced(f, 10000 * MB));
+}
+
+TEST_WITH(the_space_is_announced_again_if_kubo_reports_its_path_after_its_size, setup, teardown)
+{
+	struct fix *f = *state;
+
+	kubo_fake_hold(f->kubo, KUBO_FAKE_PATH, true);
+	fix_start(f);
+	while (f->repos == 0)
+		fix_step(f);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_PATH, false);
+	fix_settle(f, 0);
+	assert_int_equal(2, f->repos);
+}
+
+TEST_WITH(a_full_disk_of_another_repository_changes_only_the_announcement, setup, teardown)
+{
+	struct fix *f = *state;
+	struct problems problems = { .n = 0 };
+
+	repository.disk_free = MB;
+	assert_int_equal(MB, announced(f, 10000 * MB));
+	assert_int_equal(STATUS_PINNED, fix_status(f, fix_pinned(f, 1)).status);
+	assert_int_equal(0, tracker_room_ask(f->t, 100 * MB, NULL));
+	fix_after(f, 100);
+	assert_int_equal(0, n_collections(f));
+	tracker_problems(f->t, &problems);
+	assert_int_equal(0, problems.n);
 }
 
 /* ---- collections that Kubo does not finish ---- */
