@@ -26,7 +26,8 @@ static void on_work(uv_timer_t *timer)
 	queue_start_next(tracker);
 	repair_continue(tracker);
 	leftovers_continue(tracker);
-	results_commit(tracker); /* It waits for further results if operations have just begun. */
+	/* The commit comes last, because it waits for the operations that have just begun. */
+	results_commit(tracker);
 }
 
 static void interrupt_stalled_pins(struct tracker *tracker)

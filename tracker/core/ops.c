@@ -315,12 +315,19 @@ bool op_is_stalled(const struct op *op)
 	return is_stalled_for(op, STALL_MS);
 }
 
+/* Returns whether the check of @op waits for a sync of Kubo's disk, or after that for a slot. */
+static bool is_waiting_check(const struct op *op)
+{
+	return op->state == OP_VERIFYING && !op->call && !op->check.call && !op->check.lock_call;
+}
+
 static unsigned count_progressing(const struct tracker *tracker)
 {
 	unsigned n = 0;
 
 	list_each_entry (const struct op, op, &tracker->ops.running, link)
-		n += op->progress == PROGRESS_FETCHING && !op_is_stalled(op);
+		n += op->progress == PROGRESS_FETCHING && !is_waiting_check(op) &&
+		     !op_is_stalled(op);
 	return n;
 }
 
@@ -403,13 +410,7 @@ bool op_is_young(const struct op *op)
 	return clock_mono_ms() - op->began_ms < STALL_MS;
 }
 
-/* Returns whether the check of @op waits for a sync of Kubo's disk, or after that for a slot. */
-static bool is_waiting_check(const struct op *op)
-{
-	return op->state == OP_VERIFYING && !op->call && !op->check.call && !op->check.lock_call;
-}
-
-/* Users wait for versions of files/, and few of these run at once. */
+/* Versions of files/ are left out, because few of them run at once, and users wait for each. */
 bool ops_expect_results(const struct tracker *tracker)
 {
 	list_each_entry (const struct op, op, &tracker->ops.running, link)
@@ -529,10 +530,11 @@ void ops_adapt_width(const struct op *op)
 
 /* The operations that run in one lane. */
 struct lane_load {
-	unsigned n_active; /* The waiting checks count separately. */
 	unsigned n_waiting_checks;
-	/* These three are among the active ones. */
+	unsigned n_active; /* This counts all other operations, and the fields below count parts of
+			      them. */
 	unsigned n_stalled, n_receiving, n_checking;
+	unsigned n_long_checks; /* These checks are reading, and are no longer young. */
 };
 
 static struct lane_load load_of(const struct tracker *tracker, enum lane lane)
@@ -552,15 +554,22 @@ static struct lane_load load_of(const struct tracker *tracker, enum lane lane)
 		else
 			load.n_receiving += op->progress == PROGRESS_FETCHING;
 		load.n_checking += op->state == OP_VERIFYING;
+		load.n_long_checks += op->state == OP_VERIFYING && !op_is_young(op);
 	}
 	return load;
+}
+
+static bool has_large_checks(const struct tracker_ops *ops, const struct lane_load *load)
+{
+	return 2 * load->n_long_checks >= ops->slots;
 }
 
 bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
 {
 	const struct tracker_ops *ops = &tracker->ops;
 	const struct lane_load load = load_of(tracker, lane);
-	const unsigned exempt = may_widen(tracker) ? WAITING_CHECKS_MAX : 0;
+	const unsigned exempt =
+	    may_widen(tracker) && !has_large_checks(ops, &load) ? WAITING_CHECKS_MAX : 0;
 	unsigned n_calls = load.n_active, most = ops->slots;
 
 	if (load.n_waiting_checks > exempt)
@@ -572,17 +581,18 @@ bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
 	return load.n_receiving >= ops->slots || n_calls >= most;
 }
 
-unsigned ops_free_check_slots(const struct tracker *tracker, enum lane lane)
+struct check_slots ops_check_slots(const struct tracker *tracker, enum lane lane)
 {
 	const struct lane_load load = load_of(tracker, lane);
 	const unsigned most = tracker->ops.slots * (load.n_stalled > 0 ? CALLS_PER_SLOT : 1);
 
-	return most > load.n_checking ? most - load.n_checking : 0;
+	return (struct check_slots){ .n_free = most > load.n_checking ? most - load.n_checking : 0,
+				     .has_large_checks = has_large_checks(&tracker->ops, &load) };
 }
 
 /* A turn lasts TURN_MS, times four for each earlier attempt. The later lane counts at least one. In
- * the other lanes, they count only while content arrives, so that requested retries delay no new
- * pins. */
+ * the other lanes, earlier attempts count only while content arrives, so that requested retries
+ * delay no new pins. */
 static bool has_had_turn(const struct op *op)
 {
 	unsigned times = op->attempts;

@@ -34,8 +34,11 @@
  *   - An operation is *young* for 0.9 s. Each pin that Kubo finishes while it is young adds two
  *     *extra calls* to the first lane, up to eight calls per slot in all. A slower pin takes one
  *     back, and 0.9 s without a quick pin end them all.
- *   - Up to 128 checks of a lane hold no slot while they wait for a sync. After the sync, they
- *     begin one per slot, or eight while a call is stalled. Extra calls do not raise that limit.
+ *   - Up to 128 checks of a lane hold no slot while they wait for a sync, or for their turn to
+ *     read. One check per slot reads, or eight while a call is stalled, and extra calls do not
+ *     raise that limit. The rule rests while half of the slots have a check that is no longer
+ *     young. Checks that only wait then go back into the queue, so that new pins get the next free
+ *     slot.
  *
  * A pin whose turn is over moves to the later lane, unless that lane is full. If the later lane and
  * the pin's current lane are both full, the pin is *preempted*: its call is cancelled. The pin is
@@ -387,8 +390,14 @@ bool ops_wait_for_content(const struct tracker *tracker);
 /* Returns whether @lane has no slot for another operation. */
 bool ops_lane_is_full(const struct tracker *tracker, enum lane lane);
 
-/* Returns how many further checks may begin to read in @lane. */
-unsigned ops_free_check_slots(const struct tracker *tracker, enum lane lane);
+/* The room for checks in one lane. */
+struct check_slots {
+	unsigned n_free;       /* This many further checks may begin to read. */
+	bool has_large_checks; /* Half of the slots have a check that is no longer young. */
+};
+
+/* Returns the room for checks in @lane. */
+struct check_slots ops_check_slots(const struct tracker *tracker, enum lane lane);
 
 /* Adds or removes extra calls of the first lane. Call it when Kubo has pinned the CID of @op. */
 void ops_adapt_width(const struct op *op);

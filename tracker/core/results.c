@@ -15,9 +15,8 @@
 
 /* The limit of synced batches in the store's queue, so that changes by users can go first. */
 #define STORING_MAX 64
-#define GATHER_MS                                                                                  \
-	100            /* While results keep coming, syncs are this far apart, and so are commits. \
-			*/
+/* While results keep coming, syncs are this far apart, and so are commits. */
+#define GATHER_MS 100
 #define GATHER_MAX 250 /* This many results are committed without waiting for further ones. */
 
 void results_init(struct tracker *tracker)

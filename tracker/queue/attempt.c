@@ -277,15 +277,24 @@ static void on_check_synced(struct copy_check *check)
 
 void attempt_continue_checks(struct tracker *tracker)
 {
-	unsigned free_slots[LANE_NR];
+	struct check_slots slots_of[LANE_NR];
 
 	for (enum lane lane = 0; lane < LANE_NR; lane++)
-		free_slots[lane] = ops_free_check_slots(tracker, lane);
+		slots_of[lane] = ops_check_slots(tracker, lane);
 	list_each_entry_safe (struct op, op, &tracker->ops.running, link) { /* oldest first */
-		if (!op->check_needs_slot || (free_slots[op->lane] == 0 && !op->check.is_cancelled))
+		struct check_slots *slots = &slots_of[op->lane];
+
+		if (!op->check_needs_slot)
 			continue;
-		free_slots[op->lane] -= !op->check.is_cancelled;
-		begin_reading(op);
+		if (op->check.is_cancelled) {
+			begin_reading(op);
+		} else if (slots->n_free > 0) {
+			slots->n_free--;
+			begin_reading(op);
+		} else if (slots->has_large_checks && !op->has_tried_pin &&
+			   op->check.n_walks == 0) {
+			end_attempt(op, STATUS_UNDEFINED, NULL); /* It has changed nothing yet. */
+		}
 	}
 }
 

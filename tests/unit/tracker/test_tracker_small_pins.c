@@ -186,6 +186,15 @@ static void await_sync(struct fix *f, unsigned n)
 	run_calls(f);
 }
 
+/* Ends that sync, and runs until all checks have had theirs. */
+static void end_sync(struct fix *f)
+{
+	pthread_mutex_unlock(&fix_disk);
+	while (!list_empty(&f->t->results.unsynced) || !list_empty(&f->t->results.syncing))
+		fix_step(f);
+	run_calls(f);
+}
+
 TEST_WITH(checks_that_wait_for_a_sync_hold_no_slot_but_begin_one_per_slot, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
@@ -195,13 +204,9 @@ TEST_WITH(checks_that_wait_for_a_sync_hold_no_slot_but_begin_one_per_slot, fix_s
 	await_sync(f, 240);
 	n_waiting = count_ops(f, OP_VERIFYING);
 	n_probes = kubo_fake_calls(f->kubo, KUBO_FAKE_FIND);
-	pthread_mutex_unlock(&fix_disk);
+	end_sync(f);
 	assert_in_range(n_waiting, WAITING_CHECKS, WAITING_CHECKS + WIDEST);
 	assert_int_equal(0, n_probes);
-	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_CHECK));
-	while (!list_empty(&f->t->results.unsynced) || !list_empty(&f->t->results.syncing))
-		fix_step(f);
-	run_calls(f);
 	assert_int_equal(USUAL_PINS, count_reading_checks(f));
 	assert_int_equal(0, fix_count(f, STATUS_PINNED));
 	finish_all(f, 240);
@@ -221,6 +226,28 @@ TEST_WITH(waiting_checks_hold_their_slots_if_concurrent_pins_is_below_10, fix_se
 	finish_all(f, 30);
 }
 
+TEST_WITH(a_new_pin_gets_the_next_slot_although_large_checks_have_waited, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	uint64_t serial;
+
+	start(f, USUAL_PINS);
+	for (unsigned i = 0; i < 100; i++)
+		fix_set_kubo(f, i, KUBO_RECURSIVE);
+	await_sync(f, 100);
+	end_sync(f);
+	assert_int_equal(100, count_ops(f, OP_VERIFYING));
+	fix_pass(f, 1);
+	run_calls(f);
+	assert_int_equal(USUAL_PINS, count_ops(f, OP_VERIFYING));
+	serial = fix_add(f, 100);
+	fix_del(f, 0); /* Its check is among the first ones. */
+	while (fix_status(f, serial).status != STATUS_PINNED)
+		fix_step(f);
+	assert_in_range(count_ops(f, OP_VERIFYING), USUAL_PINS - 1, USUAL_PINS);
+	finish_all(f, 100);
+}
+
 static struct op *find_check_without_slot(const struct fix *f)
 {
 	list_each_entry (struct op, op, &f->t->ops.running, link)
@@ -236,10 +263,7 @@ TEST_WITH(a_check_that_waits_for_a_slot_ends_with_its_pin_or_the_tracker, fix_se
 
 	start(f, USUAL_PINS);
 	await_sync(f, 30);
-	pthread_mutex_unlock(&fix_disk);
-	while (!list_empty(&f->t->results.unsynced) || !list_empty(&f->t->results.syncing))
-		fix_step(f);
-	run_calls(f);
+	end_sync(f);
 	n_running = count_ops(f, OP_VERIFYING);
 	assert_non_null(find_check_without_slot(f));
 	for (unsigned i = 0; i < 30; i++) {
