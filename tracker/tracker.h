@@ -327,8 +327,8 @@ struct tracker_recovery {
 int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
 			struct tracker_recovery *recovery);
 
-/* Queues all failed pins again like new ones, even while Kubo is unavailable, and then requests a
- * round. Returns 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
+/* Queues all failed and preempted pins again like new ones, even while Kubo is unavailable, and
+ * then requests a round. Returns 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
 int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recovery);
 
 /* ---- handover copies ---- */

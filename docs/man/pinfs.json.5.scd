@@ -227,7 +227,7 @@ This section controls how the peer makes Kubo follow the pinset. The prefix is
 
 *priority_pin_max_age* = "24h0m0s", *priority_pin_max_retries* = 5; above 0
 	A failed pin that is older, or was tried more often, is retried after the
-	others.
+	others. A requested retry first gives every pin a short attempt.
 
 *scrub_interval* = "720h0m0s"; from 0 up
 	The peer hashes all its copies this often; see DURABILITY in *pinfs*(1).

@@ -194,9 +194,10 @@ static int requeue(struct store_txn *txn, const struct tracker *tracker, uint64_
 	from = pin_state_of(&row);
 	row.was_pinned = status_was_pinned(&row);
 	row.status = STATUS_PIN_QUEUED;
-	row.rank = place == REQUEUE_FIRST ? 0 : rank_of(tracker, &row, &pin);
-	if (place == REQUEUE_AS_NEW)
-		row.rank &= RANK_LATE;
+	if (place == REQUEUE_AS_USUAL)
+		row.rank = rank_of(tracker, &row, &pin);
+	else
+		row.rank = place == REQUEUE_FIRST ? 0 : RANK_LATE;
 	row.since_ns = clock_now_ns();
 	if (place == REQUEUE_FIRST || row.attempts == 0)
 		row.error_len = 0;

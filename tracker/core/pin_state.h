@@ -105,12 +105,11 @@ bool pin_state_is_direct(const struct pin_row *row, struct pin *pin);
  * doubles with each further failure, up to pin_recover_interval. */
 int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts);
 
-/* Where a pin is queued again. Except for REQUEUE_FIRST, its age and its number of attempts
- * determine its priority there. */
+/* Where a pin is queued again. */
 enum requeue_place {
 	REQUEUE_FIRST,    /* It gets the highest priority. */
-	REQUEUE_AS_NEW,   /* It joins the first attempts. */
-	REQUEUE_AS_USUAL, /* It joins the retries if it has had an attempt. */
+	REQUEUE_AS_NEW,   /* It joins the first attempts, like an imported pin. */
+	REQUEUE_AS_USUAL, /* Its age and its number of attempts determine its priority. */
 };
 
 /* Queues the pin @serial at @place, in any present state. */

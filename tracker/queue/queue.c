@@ -457,6 +457,25 @@ static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 
 /* ---- the order of all work ---- */
 
+/* Each rank has a list of queued pins and one of failed pins. The two take turns in going first, so
+ * that thousands of preempted pins do not delay the healing of a damaged copy. At the end of a
+ * list, the turns of its pins begin again. */
+static void start_retries(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct tracker_queue *queue = &tracker->queue;
+
+	if (!can_start(tracker, LANE_LATER))
+		return;
+	for (unsigned i = 0; i < ARRAY_LEN(queue->retries); i++) {
+		const unsigned list = i ^ queue->failed_next;
+
+		if (start_list(tracker, txn, list % 2 ? STATUS_PIN_ERROR : STATUS_PIN_QUEUED,
+			       &queue->retries[list], LANE_LATER))
+			queue->retries[list].serial = 0;
+	}
+	queue->failed_next = !queue->failed_next;
+}
+
 void queue_start_next(struct tracker *tracker)
 {
 	struct tracker_queue *queue = &tracker->queue;
@@ -473,12 +492,7 @@ void queue_start_next(struct tracker *tracker)
 	start_first(tracker, txn, RANK_LATE);
 	for (unsigned i = 0; i < ARRAY_LEN(queue->local) && ops_wait_for_content(tracker); i++)
 		start_list(tracker, txn, STATUS_PIN_QUEUED, &queue->local[i], LANE_LOCAL);
-	/* Failed pins are in two lists: a requested retry queues a pin in error again. At the end
-	 * of a list, their turns begin again. */
-	for (unsigned i = 0; i < ARRAY_LEN(queue->retries); i++)
-		if (start_list(tracker, txn, i % 2 ? STATUS_PIN_ERROR : STATUS_PIN_QUEUED,
-			       &queue->retries[i], LANE_LATER))
-			queue->retries[i].serial = 0;
+	start_retries(tracker, txn);
 	start_backlogs(tracker, txn);
 	store_read_end(txn);
 }

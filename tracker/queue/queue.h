@@ -41,6 +41,7 @@ struct tracker_queue {
 	 * one of these ranks if it went back into the queue after an attempt, for example because
 	 * Kubo became unavailable. */
 	struct status_place retries[4];
+	bool failed_next; /* The next search for retries begins with the failed pins. */
 	struct backlogs backlogs;
 	/* All queued pins of rank 0 or 1, by index, were in @backlogs. So while there are any, the
 	 * search for first attempts pauses until this monotonic time, or until another pin is

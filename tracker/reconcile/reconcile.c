@@ -480,7 +480,8 @@ void reconcile_adapt_next(struct tracker *tracker)
 	tracker->reconciler.next_adapts = true;
 }
 
-/* ---- a request to queue failed pins again: only the first two steps, also during a round ---- */
+/* ---- a request to queue failed pins again: only the first three steps, also during a round
+ * ---- */
 
 static void recovery_step_done(struct store_batch *batch, int status)
 {
@@ -516,6 +517,8 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 		return tracker->closing ? -ECANCELED : -ENOMEM;
 	round->tracker = tracker;
 	round->recovery = recovery;
+	round->step = STEP_PREEMPTED;
+	round->place.rank = RANK_FAILED;
 	pin_init(&round->pin);
 	round->batch.fn = round_run_step;
 	round->batch.done = recovery_step_done;

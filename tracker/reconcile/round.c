@@ -135,6 +135,7 @@ static int next_row(struct store_txn *txn, struct round *round)
 		enum status list;
 		int (*one)(struct store_txn *txn, struct round *round, uint64_t serial);
 	} steps[STEP_END] = {
+		[STEP_PREEMPTED] = { STATUS_PIN_QUEUED, retry_one },
 		[STEP_ERRORS] = { STATUS_PIN_ERROR, retry_one },
 		[STEP_MISSING] = { STATUS_UNEXPECTEDLY_UNPINNED, retry_one },
 		[STEP_UNWANTED] = { STATUS_PINNED, adapt_one },

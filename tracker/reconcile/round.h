@@ -10,6 +10,7 @@ struct page;
 
 /* The steps of a round, in their order. */
 enum step {
+	STEP_PREEMPTED,         /* Retries the pins that wait for a turn; only on request. */
 	STEP_ERRORS,            /* Retries failed pins. */
 	STEP_MISSING,           /* Queues pins that Kubo has lost. */
 	STEP_UNPINS,            /* Retries failed unpins. */
@@ -45,7 +46,7 @@ struct round {
 	bool only_reads; /* The batches of steps get a read transaction. */
 	struct kubo_call *call;
 	struct restoration restoration;
-	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
+	/* The request of tracker_recover_all, which runs only three steps. NULL in a full round. */
 	struct tracker_recovery *recovery;
 
 	/* One batch runs at a time. It has a cursor in a list, and the pins that it changed. */

@@ -143,7 +143,7 @@ enum admission admission_decide(struct op *op)
 	struct tracker *tracker = op->tracker;
 	struct repo_space *space = &tracker->space;
 	struct miss *miss = find_miss(tracker, op->room.key);
-	/* A user has asked for the retry, or an attempt that was admitted begins again. */
+	/* A user has asked for the retry, or a pin that was admitted gets another turn. */
 	const bool is_requested = !op->is_retry && op->attempts > 0;
 	enum room_verdict verdict;
 	struct room room;

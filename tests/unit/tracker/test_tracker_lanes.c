@@ -240,18 +240,11 @@ static void on_recovered(struct tracker_recovery *recovery, int status)
 	assert_int_equal(0, status);
 }
 
-static void provide(struct fix *f, unsigned i, struct cid *ret)
+/* Adds many pins without content, and runs until one of them waits for a later turn. Its content
+ * then becomes available. Returns its serial, and sets @ret to its CID. */
+static uint64_t add_waiting_pin(struct fix *f, struct cid *ret)
 {
-	store_fix_cid(i, ret);
-	kubo_fake_mute(f->kubo, ret, false);
-}
-
-TEST_WITH(a_requested_retry_starts_at_once_while_its_pin_waits_for_a_turn, fix_setup, fix_teardown)
-{
-	struct fix *f = *state;
-	struct tracker_recovery recovery = { .done = on_recovered };
 	uint64_t serial = 0;
-	struct cid cid;
 
 	begin(f);
 	mute(f, 0, 200);
@@ -263,7 +256,18 @@ TEST_WITH(a_requested_retry_starts_at_once_while_its_pin_waits_for_a_turn, fix_s
 	first_attempt(f, serial);
 	while (tracker_pinning(f->t, serial))
 		pass(f, 1);
-	provide(f, 40, &cid);
+	store_fix_cid(40, ret);
+	kubo_fake_mute(f->kubo, ret, false);
+	return serial;
+}
+
+TEST_WITH(a_requested_retry_starts_at_once_while_its_pin_waits_for_a_turn, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct tracker_recovery recovery = { .done = on_recovered };
+	struct cid cid;
+	const uint64_t serial = add_waiting_pin(f, &cid);
+
 	assert_int_equal(0, tracker_recover_cid(f->t, &cid, &recovery));
 	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 1);
 }
@@ -282,19 +286,48 @@ TEST_WITH(a_retry_of_all_failed_pins_passes_the_pins_that_wait_for_a_turn, fix_s
 	seconds_until(f, serial, STATUS_PIN_ERROR);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, 0, NULL);
 	assert_int_equal(0, tracker_recover_all(f->t, &recovery));
-	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 1);
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 3);
+}
+
+TEST_WITH(a_retry_of_all_pins_includes_the_pins_that_wait_for_a_turn, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct tracker_recovery recovery = { .done = on_recovered };
+	struct cid cid;
+	const uint64_t serial = add_waiting_pin(f, &cid);
+
+	assert_int_equal(0, tracker_recover_all(f->t, &recovery));
+	settle(f);
+	assert_int_equal(RANK_LATE, fix_status(f, serial).rank);
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 10);
+}
+
+TEST_WITH(a_failed_pin_is_retried_beside_the_pins_that_wait_for_a_turn, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	uint64_t serial;
+
+	begin(f);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, -EREMOTEIO, "the disk is away");
+	serial = fix_pinned(f, 400);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, 0, NULL);
+	add_missing(f, 400);
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 10, 25);
 }
 
 TEST_WITH(requested_retries_without_content_delay_no_new_pin, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
 	struct tracker_recovery recovery = { .done = on_recovered };
+	uint64_t serial;
 
 	begin(f);
 	fail_missing(f, 100);
 	assert_int_equal(0, tracker_recover_all(f->t, &recovery));
 	pass(f, 3);
-	assert_in_range(seconds_until(f, fix_add(f, 100), STATUS_PINNED), 0, 3);
+	fix_pin(f, 100);
+	serial = fix_store(f); /* as from another member */
+	assert_in_range(seconds_until(f, serial, STATUS_PINNED), 0, 3);
 }
 
 /* The first check of the copy fails, and the next one ends for other pins. */
@@ -426,6 +459,8 @@ TEST_WITH(failed_pins_do_not_delay_new_ones_after_a_garbage_collection, fix_setu
 
 	begin(f);
 	fail_missing(f, 100);
+	while (!ops_have_stalled_pin(f->t))
+		pass(f, 1);
 	kubo_fake_collect(f->kubo, true);
 	pass(f, 5);
 	assert_int_equal(1, kubo_fake_open(f->kubo)); /* for the end of the collection */

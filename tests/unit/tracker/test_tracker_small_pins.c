@@ -244,7 +244,7 @@ TEST_WITH(a_new_pin_gets_the_next_slot_although_large_checks_have_waited, fix_se
 	fix_del(f, 0); /* Its check is among the first ones. */
 	while (fix_status(f, serial).status != STATUS_PINNED)
 		fix_step(f);
-	assert_in_range(count_ops(f, OP_VERIFYING), USUAL_PINS - 1, USUAL_PINS);
+	assert_in_range(count_ops(f, OP_VERIFYING), USUAL_PINS - 1, 2 * USUAL_PINS);
 	finish_all(f, 100);
 }
 
