@@ -18,7 +18,10 @@
 /* With a lower concurrent_pins, the operator wants to spare Kubo, so no lane runs further calls for
  * quick pins. It is the default of that setting. */
 #define WIDENING_MIN_PINS 10
-#define WIDENING_STEP 2        /* Each quick pin adds this many calls to the first lane. */
+#define WIDENING_STEP 2 /* Each quick pin adds this many calls to the first lane. */
+/* A pin that takes this much longer than the quickest one has waited for others, in Kubo or on the
+ * line. More calls would only make all of them stall. */
+#define QUEUEING_MAX_MS 250
 #define WAITING_CHECKS_MAX 128 /* This many checks of a lane can wait without a slot. */
 /* The pins of tracker_note_awaited count for this time. */
 #define AWAITED_MS 120000
@@ -509,7 +512,7 @@ static unsigned extra_calls(const struct tracker_ops *ops)
 {
 	const unsigned most = (CALLS_PER_SLOT - 1) * ops->slots;
 
-	if (clock_mono_ms() - ops->widened_ms >= STALL_MS)
+	if (clock_mono_ms() - ops->young_ms >= STALL_MS)
 		return 0;
 	return ops->extra_calls < most ? ops->extra_calls : most;
 }
@@ -517,15 +520,18 @@ static unsigned extra_calls(const struct tracker_ops *ops)
 void ops_adapt_width(const struct op *op)
 {
 	struct tracker_ops *ops = &op->tracker->ops;
+	const int64_t now_ms = clock_mono_ms(), took_ms = now_ms - op->began_ms;
 
 	ops->extra_calls = extra_calls(ops);
-	if (!op_is_young(op)) {
+	if (now_ms - ops->young_ms >= STALL_MS || took_ms < ops->quickest_ms)
+		ops->quickest_ms = took_ms;
+	if (took_ms < STALL_MS)
+		ops->young_ms = now_ms;
+	if (took_ms >= STALL_MS || took_ms > ops->quickest_ms + QUEUEING_MAX_MS)
 		ops->extra_calls -= ops->extra_calls > 0;
-	} else if (may_widen(op->tracker) &&
-		   (ops->extra_calls > 0 || ops_lane_is_full(op->tracker, LANE_FIRST))) {
+	else if (may_widen(op->tracker) &&
+		 (ops->extra_calls > 0 || ops_lane_is_full(op->tracker, LANE_FIRST)))
 		ops->extra_calls += WIDENING_STEP;
-		ops->widened_ms = clock_mono_ms();
-	}
 }
 
 /* The operations that run in one lane. */

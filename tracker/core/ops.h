@@ -31,9 +31,10 @@
  *
  * Small pins spend their time waiting, for a round trip to the source or for a sync of Kubo's disk.
  * So two rules let more of them run, unless concurrent_pins is below its default of 10:
- *   - An operation is *young* for 0.9 s. Each pin that Kubo finishes while it is young adds two
- *     *extra calls* to the first lane, up to eight calls per slot in all. A slower pin takes one
- *     back, and 0.9 s without a quick pin end them all.
+ *   - An operation is *young* for 0.9 s. A pin is *quick* if Kubo finishes it while it is young,
+ *     and at most 0.25 s later than the quickest recent one. Each quick pin adds two *extra calls*
+ *     to the first lane, up to eight calls per slot in all. A slower pin takes one back, and all
+ *     end if Kubo finishes no young pin for 0.9 s.
  *   - Up to 128 checks of a lane hold no slot while they wait for a sync, or for their turn to
  *     read. One check per slot reads, or eight while a call is stalled, and extra calls do not
  *     raise that limit. The rule rests while half of the slots have a check that is no longer
@@ -257,7 +258,8 @@ struct tracker_ops {
 
 	unsigned slots;       /* The current number of slots in each lane. */
 	unsigned extra_calls; /* Quick pins have added these calls to the first lane. */
-	int64_t widened_ms;   /* The monotonic time at which a quick pin last did that. */
+	int64_t young_ms;     /* The monotonic time at which Kubo last finished a young pin. */
+	int64_t quickest_ms;  /* The shortest duration of a pin since the extra calls last ended. */
 	int64_t usual_ms;     /* The moving average of the duration of a pin/ls call. */
 	int64_t halved_ms;    /* The monotonic time at which @slots was last halved. */
 

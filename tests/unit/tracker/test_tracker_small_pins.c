@@ -104,6 +104,17 @@ TEST_WITH(the_first_lane_is_narrow_again_when_no_pin_is_quick, fix_setup, fix_te
 	finish_all(f, 100);
 }
 
+TEST_WITH(pins_that_only_wait_for_each_other_narrow_the_first_lane, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	start(f, USUAL_PINS);
+	hold_pins(f, 100);
+	assert_true(finish_calls_after(f, 100) > USUAL_PINS);
+	assert_int_equal(USUAL_PINS, finish_calls_after(f, 400));
+	finish_all(f, 100);
+}
+
 TEST_WITH(quick_pins_widen_no_lane_if_concurrent_pins_is_below_10, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
