@@ -31,6 +31,8 @@ void ops_init(struct tracker *tracker)
 	struct tracker_ops *ops = &tracker->ops;
 
 	list_init(&ops->all);
+	for (size_t i = 0; i < OPS_BUCKETS; i++)
+		list_init(&ops->buckets[i]);
 	list_init(&ops->running);
 	list_init(&ops->unanswered);
 	list_init(&ops->finished);
@@ -123,6 +125,7 @@ void op_move(struct op *op, enum op_state to)
 		list_add_tail(&ops->finished, &op->link);
 		break;
 	case OP_DONE:
+		list_del(&op->bucket_item);
 		pthread_mutex_lock(&tracker->lock);
 		list_del(&op->item);
 		pthread_mutex_unlock(&tracker->lock);
@@ -148,6 +151,7 @@ struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, c
 	op->kind = kind;
 	op->serial = serial;
 	op->began_ms = clock_mono_ms();
+	list_add_tail(&tracker->ops.buckets[serial % OPS_BUCKETS], &op->bucket_item);
 	pthread_mutex_lock(&tracker->lock);
 	list_add_tail(&tracker->ops.all, &op->item);
 	pthread_mutex_unlock(&tracker->lock);
@@ -210,7 +214,7 @@ void ops_end_unanswered(struct tracker *tracker, bool available)
 
 struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial)
 {
-	list_each_entry (struct op, op, &tracker->ops.all, item)
+	list_each_entry (struct op, op, &tracker->ops.buckets[serial % OPS_BUCKETS], bucket_item)
 		if (op->serial == serial && (op->kind == OP_UNPIN) == unpin && !op->is_obsolete)
 			return op;
 	return NULL;

@@ -200,8 +200,9 @@ struct op {
 
 	/* The current state, which only op_move changes. */
 	enum op_state state;
-	struct list item; /* The node in tracker_ops.all. */
-	struct list link; /* The node in the list of the operation's state. */
+	struct list item;        /* The node in tracker_ops.all. */
+	struct list bucket_item; /* The node in tracker_ops.buckets. */
+	struct list link;        /* The node in the list of the operation's state. */
 	/* The operation has reached OP_QUERYING or OP_UNPINNING, so users see it as in progress.
 	 * tracker.lock protects this field. */
 	bool is_visible;
@@ -249,9 +250,12 @@ struct op {
 	bool is_stored;
 };
 
+#define OPS_BUCKETS 256
+
 struct tracker_ops {
 	/* All operations. Other threads read this list under tracker.lock. */
 	struct list all;
+	struct list buckets[OPS_BUCKETS]; /* The same operations, by their serials. */
 	/* The operations in a running state, in OP_UNANSWERED and in OP_FINISHED, oldest first. */
 	struct list running, unanswered, finished;
 	unsigned n_uncommitted; /* The number of operations in OP_FINISHED or OP_COMMITTING. */
