@@ -106,7 +106,7 @@ void damaged_files_set_aside(struct state_folder folder, const char *name, const
 			     const struct buf *valid)
 {
 	const struct loss *loss = find_loss(name, strlen(name));
-	const char *advice = loss ? loss->advice : "The peer learns what is missing by itself";
+	const char *advice = loss ? loss->advice : "No action is needed";
 	const char *rest = valid && valid->len > 0 ? "with its valid part" : "without it";
 	const struct path path = path_in(folder.path, name);
 	struct path kept;

@@ -147,7 +147,7 @@ static int parse(const struct buf *text, json_type type, json_t **ret, char reas
 		snprintf(reason, REASON_MAX, "invalid JSON in line %d, column %d", error.line,
 			 error.column);
 	else
-		snprintf(reason, REASON_MAX, "it is no JSON %s",
+		snprintf(reason, REASON_MAX, "it is not a JSON %s",
 			 type == JSON_ARRAY ? "array" : "object");
 	json_decref(doc);
 	return -EBADMSG;

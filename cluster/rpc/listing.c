@@ -22,7 +22,7 @@ struct listed_member {
 
 struct listing {
 	struct cluster *cluster;
-	struct listing_call call; /* without its buffer */
+	struct listing_call call; /* Its buffer is not used here. */
 	size_t n;
 	struct fanout_peer *peers;     /* the @n results for the caller */
 	struct listed_member *members; /* in the order of @peers */

@@ -13,8 +13,8 @@
 
 #include "cluster/members/fanout.h"
 
-/* One listing asks each Go peer about at most so many direct pins. Each question costs that peer a
- * call of its Kubo. */
+/* One listing asks each Go peer about at most this many direct pins. Each question costs that peer
+ * a call of its Kubo. */
 #define LISTING_CHECKS_MAX 1000
 
 struct cluster;

@@ -15,7 +15,7 @@
 #define UNLIMITED_BURST_MS (60 * 60 * 1000)
 #define ALLOWANCE_MS (10 * 60 * 1000)
 #define LIMIT_FLOOR 100 /* the smallest default limit */
-/* So many removals are cancelled by one new pin. With 1, pins and unpins in random order would
+/* One new pin cancels this many removals. With 1, pins and unpins in random order would
  * drift to the limit. */
 #define PIN_CREDIT 2
 
@@ -239,7 +239,8 @@ static uint64_t max_removals(const struct removal_limit *limit)
 
 /* Returns whether the burst deserves a dump. For fewer removals the audit log, which has each
  * removed pin, is enough: on a peer with few pins, dumps for single removals would rotate all other
- * dumps out. So would its turnover, in which a few unpins in a row are more than a tenth. */
+ * dumps out. Turnover would do the same there, since a few unpins in a row are more than a
+ * tenth. */
 static bool is_mass_removal(const struct removal_limit *limit)
 {
 	const uint64_t harmless = smaller(limit->turnover, limit->pins_before / 2);
