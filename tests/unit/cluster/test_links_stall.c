@@ -93,8 +93,8 @@ static void tick(struct fix *f)
 {
 	list_each_entry (struct op, op, &f->cluster->tracker->ops.running, link)
 		op->progress_ms -= 1000;
-	f->cluster->tracker->awaited.since_ms -= 1000;
-	f->cluster->tracker->awaited.until_ms -= 1000;
+	f->cluster->tracker->ops.awaited.since_ms -= 1000;
+	f->cluster->tracker->ops.awaited.until_ms -= 1000;
 	list_each_entry (struct member_link, link, &f->cluster->links->all, item) {
 		link->called_ms = 0;
 		if (link->stall.due_ms != 0)
