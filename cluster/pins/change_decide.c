@@ -178,8 +178,8 @@ static int changed_since(const struct store_txn *txn, const struct cluster_item 
 }
 
 /* Returns whether a new pin from @item cancels removals in the mass-removal limit. The versions of
- * files/, which a plan makes, and the pins of an archive arrive in great numbers whatever a user
- * removes meanwhile. */
+ * files/, which a plan makes, and the pins of an archive do not. They arrive in great numbers, and
+ * have nothing to do with the pins that a user removes meanwhile. */
 static bool cancels_removals(const struct cluster_change *change, const struct cluster_item *item)
 {
 	return !change->plan && (!item->as_it_was || item->returns);

@@ -541,8 +541,8 @@ void ops_adapt_width(const struct op *op)
 /* The operations that run in one lane. */
 struct lane_load {
 	unsigned n_waiting_checks;
-	unsigned n_active; /* This counts all other operations, and the fields below count parts of
-			      them. */
+	/* This counts all other operations, and the fields below count parts of them. */
+	unsigned n_active;
 	unsigned n_stalled, n_receiving, n_checking;
 	unsigned n_long_checks; /* These checks are reading, and are no longer young. */
 };
