@@ -52,8 +52,9 @@ static inline void put_holes(struct store_txn *t, const struct cid *cid,
 
 	for (const char *letter = version->holes; *letter; letter++) {
 		block = fix_cid((unsigned)*letter);
-		assert_int_equal(0,
-				 holes_append(&list, &(struct hole){ block.bytes, block.len, "" }));
+		assert_int_equal(0, holes_append(&list, &(struct hole){ .cid = block.bytes,
+									.cid_len = block.len,
+									.path = "" }));
 	}
 	assert_int_equal(0, holes_put(t, &copy, &list, &(struct buf){ 0 }));
 	assert_int_equal(0, checks_put(t, cid, &(struct check_record){ .is_doubted = true }));

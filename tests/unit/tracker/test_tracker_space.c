@@ -124,8 +124,8 @@ TEST_WITH(the_disk_of_the_datastore_with_the_blocks_counts, setup, teardown)
 	static const char *const specs[] = {
 		"{\"path\":\"large\",\"type\":\"pebbleds\"}",
 		"{\"mounts\":[{\"mountpoint\":\"/\",\"path\":\"large\"}]}",
-		"{\"mounts\":[{\"mountpoint\":\"/\",\"path\":\"datastore\"},"
-		"{\"mountpoint\":\"/blocks\",\"path\":\"/mnt/large\"}]}",
+		("{\"mounts\":[{\"mountpoint\":\"/\",\"path\":\"datastore\"},"
+		 "{\"mountpoint\":\"/blocks\",\"path\":\"/mnt/large\"}]}"),
 	};
 
 	repository.content = "large";
