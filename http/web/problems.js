@@ -26,7 +26,8 @@ const ACTIONS = {
 	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
 	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
 	keep: { name: 'Keep it on this machine', run: ({ facts }) => send('POST', route('choice', escaped(facts.name), { choice: 'yes' }), 'This machine will keep it.') },
-	collect: { name: 'Free up space', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'This machine has deleted what it no longer keeps.') },
+	show_space: { name: 'Free up space', run: () => { location.hash = '#space'; } },
+	collect: { name: 'Delete unused content', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'This machine has deleted what it no longer keeps.') },
 };
 
 async function send(method, path, done) {
