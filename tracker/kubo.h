@@ -59,6 +59,15 @@ static inline uint64_t tracker_kubo_usable_max(const struct tracker_kubo *kubo)
 		   : 0;
 }
 
+/*
+ * Gets the bytes that df shows: the size of Kubo's repository, and how much pins can still add. If
+ * pinfs can read the repository, neither their sum nor the free bytes exceed those of its disk.
+ *
+ * Returns false if @tracker is NULL, if Kubo has never reported its size, or if neither a limit
+ * above that size nor the disk is known. Any thread may call it.
+ */
+bool tracker_kubo_space(struct tracker *tracker, uint64_t *ret_used, uint64_t *ret_free);
+
 /* Sets @ret to Kubo's peer ID, or to an empty ID if it is unknown. Any thread may call it. */
 void tracker_kubo_peer(const struct tracker_kubo *kubo, struct peerid *ret);
 

@@ -1,6 +1,7 @@
 #include "tracker/space/repo_space.h"
 
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "ipfs/kubo_disk.h"
@@ -41,6 +42,47 @@ bool tracker_lacks_inodes(struct tracker *tracker)
 	return disk_space_lacks_inodes(blocks.s);
 }
 
+/* Measures the disk with Kubo's blocks, whose free space is then that for pins. Only a guarded
+ * repository has a reserve. Returns false if the disk is unknown. */
+static bool measure_usable(struct tracker *tracker, struct disk_space *ret)
+{
+	struct path block_store;
+	struct room room;
+
+	if (tracker_room_measure(tracker, &room) && room.guarded) {
+		const int64_t left = room_for_pins(&room);
+
+		*ret = (struct disk_space){ .size = room.disk_size,
+					    .free = left > 0 ? (uint64_t)left : 0 };
+		return true;
+	}
+	pthread_mutex_lock(&tracker->lock);
+	block_store = tracker->space.block_store;
+	pthread_mutex_unlock(&tracker->lock);
+	return block_store.s[0] && disk_space_measure(block_store.s, ret);
+}
+
+bool tracker_kubo_space(struct tracker *tracker, uint64_t *ret_used, uint64_t *ret_free)
+{
+	struct disk_space disk = { .size = UINT64_MAX, .free = UINT64_MAX };
+	struct tracker_kubo kubo;
+	bool is_within_limit;
+
+	if (!tracker)
+		return false;
+	tracker_kubo(tracker, &kubo);
+	is_within_limit =
+	    kubo.repo.storage_max != KUBO_NO_LIMIT && kubo.repo.storage_max >= kubo.repo.repo_size;
+	if (kubo.repo_ns == 0 || (!measure_usable(tracker, &disk) && !is_within_limit))
+		return false;
+	if (is_within_limit)
+		disk.free = MIN(disk.free, kubo.repo.storage_max - kubo.repo.repo_size);
+	/* The disk may compress, and Kubo's last answer may precede a collection. */
+	*ret_used = MIN(kubo.repo.repo_size, disk.size - MIN(disk.free, disk.size));
+	*ret_free = disk.free;
+	return true;
+}
+
 /* ---- the repository ---- */
 
 /* Kubo may have reported its size before its path, so the space is announced again. */
@@ -48,7 +90,9 @@ static void set_block_store(struct tracker *tracker, const struct path *block_st
 {
 	if (strcmp(tracker->space.block_store.s, block_store->s) == 0)
 		return;
+	pthread_mutex_lock(&tracker->lock);
 	tracker->space.block_store = *block_store;
+	pthread_mutex_unlock(&tracker->lock);
 	tracker_ask_repo(tracker);
 }
 
@@ -111,26 +155,13 @@ bool repo_space_has_fetched(const struct op *op)
 
 /* ---- the size ---- */
 
-/* Returns how many bytes pins can still add, or INT64_MAX if the disk is unknown. Only a guarded
- * repository has a reserve. */
-static int64_t measure_usable(struct tracker *tracker)
-{
-	struct disk_space disk;
-	struct room room;
-
-	if (tracker->facts.is_guarded && tracker_room_measure(tracker, &room))
-		return room_for_pins(&room) > 0 ? room_for_pins(&room) : 0;
-	if (tracker->space.block_store.s[0] &&
-	    disk_space_measure(tracker->space.block_store.s, &disk) && disk.free < INT64_MAX)
-		return (int64_t)disk.free;
-	return INT64_MAX;
-}
-
 static void note_usable(struct tracker *tracker)
 {
 	const struct kubo_repo *repo = &tracker->monitor.known.repo;
 	const int64_t in_limit = (int64_t)repo->storage_max - (int64_t)repo->repo_size;
-	const int64_t usable = measure_usable(tracker);
+	struct disk_space disk;
+	const int64_t usable =
+	    measure_usable(tracker, &disk) ? (int64_t)MIN(disk.free, INT64_MAX) : INT64_MAX;
 
 	kubo_monitor_set_beyond_disk(tracker,
 				     in_limit > usable ? (uint64_t)(in_limit - usable) : 0);

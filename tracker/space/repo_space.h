@@ -57,7 +57,8 @@ struct repo_space {
 	_Atomic int64_t lacked_ms; /* The monotonic time at which a user last lacked space, or 0. */
 	atomic_bool expects_room;  /* see tracker_expect_room */
 
-	/* The datastore that has Kubo's blocks, of any type; empty if it is unknown. */
+	/* The datastore that has Kubo's blocks, of any type; empty if it is unknown. Other threads
+	 * read it under tracker.lock. */
 	struct path block_store;
 	uv_timer_t timer;     /* Starts the next measurement of the disk. */
 	bool was_wanted;      /* A pin or a user has lacked space since the last collection. */

@@ -119,6 +119,34 @@ TEST_WITH(a_peer_announces_at_most_its_disk_and_a_reserve_only_in_its_own_reposi
 	assert_int_equal(300 * MB, announced(f, 10000 * MB));
 }
 
+static void assert_df(struct fix *f, uint64_t expected_used, uint64_t expected_free)
+{
+	uint64_t used, free_bytes;
+
+	assert_true(tracker_kubo_space(f->t, &used, &free_bytes));
+	assert_int_equal(expected_used, used);
+	assert_int_equal(expected_free, free_bytes);
+}
+
+TEST_WITH(df_never_shows_more_than_the_disk_has, setup, teardown)
+{
+	struct fix *f = *state;
+
+	announced(f, 100 * MB);
+	assert_df(f, 10 * MB, 90 * MB);
+	repository.disk_free = 40 * MB;
+	assert_df(f, 10 * MB, 40 * MB);
+	repository.disk_free = DISK_SIZE - MB;
+	announced(f, KUBO_NO_LIMIT);
+	assert_df(f, MB, DISK_SIZE - MB);
+	repository.disk_free = 500 * MB;
+	guard_repository();
+	announced(f, 10000 * MB);
+	assert_df(f, 10 * MB, 300 * MB);
+	announced(f, 5 * MB);
+	assert_df(f, 10 * MB, 0);
+}
+
 TEST_WITH(the_disk_of_the_datastore_with_the_blocks_counts, setup, teardown)
 {
 	static const char *const specs[] = {
