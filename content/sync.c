@@ -80,7 +80,7 @@ static int is_draft_of(void *arg, const struct change *change, const struct inod
 	return change == arg;
 }
 
-int sync_list_unstored(struct content_task *task, struct buf *names)
+static int list_unstored(struct content_task *task, struct buf *names)
 {
 	struct overlay *overlay = &task->content->overlay;
 	const size_t before = names->len;
@@ -100,6 +100,52 @@ int sync_list_unstored(struct content_task *task, struct buf *names)
 	if (waits)
 		names->len = before;
 	return waits ? CONTENT_WAIT : 0;
+}
+
+struct changes_wait {
+	struct content_task task;
+	const atomic_bool *stop;
+	struct buf *names;
+	int64_t until_ms;
+	int result;
+	uv_sem_t ended;
+};
+
+static int run_changes_wait(struct content_task *task)
+{
+	struct changes_wait *wait = container_of(task, struct changes_wait, task);
+
+	task->interrupted = atomic_load(wait->stop) || clock_mono_ms() >= wait->until_ms;
+	wait->result = list_unstored(task, wait->names);
+	return wait->result;
+}
+
+static void end_changes_wait(struct content_task *task)
+{
+	uv_sem_post(&container_of(task, struct changes_wait, task)->ended);
+}
+
+int sync_store_all(struct content *content, int64_t wait_ms, const atomic_bool *stop,
+		   struct buf *names)
+{
+	struct changes_wait wait = {
+		.task = { .run = run_changes_wait,
+			  .end = end_changes_wait,
+			  .node = CONTENT_ROOT,
+			  .name = "",
+			  .changes = true },
+		.stop = stop,
+		.names = names,
+		.until_ms = clock_mono_ms() + wait_ms,
+	};
+	const int r = uv_sem_init(&wait.ended, 0);
+
+	if (r < 0)
+		return r;
+	content_post(content, &wait.task);
+	uv_sem_wait(&wait.ended);
+	uv_sem_destroy(&wait.ended);
+	return wait.result;
 }
 
 /* Sets *@ret to the top-level name that contains the task's node, or to NULL for the root, which

@@ -14,9 +14,11 @@
  *   - A program that writes waits if the disk or the memory is full, because changes take up both
  *     until they are safe.
  *
- * Threads: call the functions from a task, except for sync_disk_floor.
+ * Threads: call the functions from a task, except for sync_store_all and sync_disk_floor.
  */
 #pragma once
+
+#include <stdatomic.h>
 
 #include "content/task.h"
 
@@ -29,10 +31,11 @@ struct node;
  * Returns 0, CONTENT_WAIT, or -errno if storing has failed. */
 int sync_await_name(struct content_task *task, struct change *change);
 
-/* Waits like sync_await_name for all top-level names. Then appends the zero-terminated pin name of
- * each one that has failed, has an unfinished file, or was still awaited when the task was
- * interrupted. Returns 0, CONTENT_WAIT or -ENOMEM. */
-int sync_list_unstored(struct content_task *task, struct buf *names);
+/* Waits like sync_await_name for all top-level names, but blocks, and only for @wait_ms or until
+ * *@stop is set. Then appends the zero-terminated pin name of each one that has failed, has an
+ * unfinished file, or was still awaited. Returns 0 or -errno. */
+int sync_store_all(struct content *content, int64_t wait_ms, const atomic_bool *stop,
+		   struct buf *names);
 
 /* If the calling program is sync(1), waits until the top-level name that contains task->node is
  * safe. If task->node is files/ itself, waits for all names. @flags are those of open(2). Returns

@@ -172,52 +172,15 @@ int archive_await_pinset(const struct archive_peer *peer, struct err *e)
 
 /* ---- the changes in files/ ---- */
 
-struct changes_wait {
-	struct content_task task;
-	struct archive_job *job;
-	struct buf *names;
-	int64_t until_ms;
-	int result;
-	uv_sem_t ended;
-};
-
-static int run_changes_wait(struct content_task *task)
-{
-	struct changes_wait *wait = container_of(task, struct changes_wait, task);
-
-	task->interrupted = wait->job->is_cancelled || clock_mono_ms() >= wait->until_ms;
-	wait->result = sync_list_unstored(task, wait->names);
-	return wait->result;
-}
-
-static void end_changes_wait(struct content_task *task)
-{
-	uv_sem_post(&container_of(task, struct changes_wait, task)->ended);
-}
-
 int archive_await_changes(const struct archive_peer *peer, struct buf *names, struct err *e)
 {
-	struct changes_wait wait = {
-		.task = { .run = run_changes_wait,
-			  .end = end_changes_wait,
-			  .node = CONTENT_ROOT,
-			  .name = "",
-			  .changes = true },
-		.job = peer->job,
-		.names = names,
-		.until_ms = clock_mono_ms() + CHANGES_MS,
-	};
+	int r;
 
 	if (!peer->content)
 		return 0;
-	wait.result = uv_sem_init(&wait.ended, 0);
-	if (wait.result == 0) {
-		content_post(peer->content, &wait.task);
-		uv_sem_wait(&wait.ended);
-		uv_sem_destroy(&wait.ended);
-	}
-	if (wait.result < 0)
-		return err_sys(e, wait.result, "cannot wait for the changes in files/");
+	r = sync_store_all(peer->content, CHANGES_MS, &peer->job->is_cancelled, names);
+	if (r < 0)
+		return err_sys(e, r, "cannot wait for the changes in files/");
 	return archive_job_check(peer->job, e);
 }
 
