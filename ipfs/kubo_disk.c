@@ -228,6 +228,23 @@ int64_t kubo_disk_size(const struct path *repository, const struct cid *cid)
 	return stat(file.s, &st) < 0 ? -errno : st.st_size;
 }
 
+int64_t kubo_disk_peek(const struct path *repository, const struct cid *cid, uint8_t *head,
+		       size_t n)
+{
+	const int fd = open_block(repository, cid, false);
+	struct stat st;
+	int r;
+
+	if (fd < 0)
+		return fd;
+	if (fstat(fd, &st) < 0)
+		r = -errno;
+	else
+		r = path_read_at(fd, head, (uint64_t)st.st_size < n ? (size_t)st.st_size : n, 0);
+	close(fd);
+	return r != 0 ? r : st.st_size;
+}
+
 /* ---- the quarantine ---- */
 
 /* Moves a damaged @file away. An empty one has nothing worth keeping. Returns 0 or -errno. */
@@ -396,14 +413,19 @@ struct walk {
 		     struct kubo_read_back *read_back);
 };
 
+/* The folder .temp has the files that Kubo is still writing. */
+static bool is_ignored(const char *name)
+{
+	return name[0] == '.' || strcmp(name, "lost+found") == 0;
+}
+
 static int visit_if_changed(void *arg, int folder, const char *name)
 {
 	const struct walk *walk = arg;
 	const struct path path = path_in(walk->folder->s, name);
 	struct stat st;
 
-	/* The folder .temp has the files that Kubo is still writing. */
-	if (name[0] == '.' || strcmp(name, "lost+found") == 0)
+	if (is_ignored(name))
 		return 0;
 	if (atomic_load(walk->stop))
 		return -ECANCELED;
@@ -452,6 +474,68 @@ int kubo_disk_read_back(const struct path *blocks, const atomic_bool *stop,
 	return each_changed(blocks, stop, read_back, visit_folder);
 }
 
+/* ---- sizes ---- */
+
+struct listing {
+	struct path blocks;
+	kubo_disk_block_fn each;
+	void *arg;
+};
+
+/* Returns the size of an entry of @folder, -ENOENT if Kubo has just deleted it, or another -errno.
+ */
+static int64_t size_of_entry(int folder, const char *name)
+{
+	struct stat st;
+
+	return fstatat(folder, name, &st, 0) < 0 ? -errno : st.st_size;
+}
+
+static int list_file(void *arg, int folder, const char *name)
+{
+	const struct listing *listing = arg;
+	struct cid cid;
+	const int64_t size = parse_block_name(name, &cid) ? size_of_entry(folder, name) : -ENOENT;
+
+	if (size < 0)
+		return size == -ENOENT ? 0 : (int)size;
+	return listing->each(listing->arg, &cid, (uint64_t)size);
+}
+
+static int list_folder(void *arg, int folder, const char *name)
+{
+	const struct listing *listing = arg;
+	const int r =
+	    is_ignored(name) ? 0 : path_list(path_in(listing->blocks.s, name).s, list_file, arg);
+
+	return r == -ENOTDIR || r == -ENOENT ? 0 : r;
+}
+
+int kubo_disk_list(const struct path *repository, kubo_disk_block_fn each, void *arg)
+{
+	struct listing listing = { path_in(repository->s, "blocks"), each, arg };
+
+	return path_list(listing.blocks.s, list_folder, &listing);
+}
+
+static int add_size(void *arg, int folder, const char *name)
+{
+	const int64_t size = size_of_entry(folder, name);
+
+	if (size < 0)
+		return size == -ENOENT ? 0 : (int)size;
+	*(int64_t *)arg += size;
+	return 0;
+}
+
+int64_t kubo_disk_database_size(const struct path *repository)
+{
+	int64_t bytes = 0;
+	const int r = path_list(path_in(repository->s, "datastore").s, add_size, &bytes);
+
+	return r < 0 && r != -ENOENT ? r : bytes;
+}
+
 /* ---- the kind of repository ---- */
 
 bool kubo_disk_is_own(const struct path *repository)
@@ -470,6 +554,17 @@ bool kubo_disk_blocks(const struct path *repository, struct path *ret)
 		*ret = path_in(repository->s, name);
 	json_decref(spec);
 	return found;
+}
+
+bool kubo_disk_has_default_names(const struct path *repository)
+{
+	json_t *spec = kubo_disk_document(repository->s, "datastore_spec");
+	const json_t *first = json_array_get(json_object_get(spec, "mounts"), 0);
+	const char *rule = json_string_value(json_object_get(first, "shardFunc"));
+	const bool is_default = rule && strcmp(rule, "/repo/flatfs/shard/v1/next-to-last/2") == 0;
+
+	json_decref(spec);
+	return is_default;
 }
 
 /* Returns the datastore at @mountpoint in the list @mounts, or NULL. */

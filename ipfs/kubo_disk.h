@@ -83,7 +83,22 @@ void kubo_disk_read_many(const struct path *repository, struct kubo_disk_block *
 /* Returns the size of the file of the block @cid, or -errno. */
 int64_t kubo_disk_size(const struct path *repository, const struct cid *cid);
 
-/* Does the same for a damaged block, whose file may be in the quarantine. */
+/* Does the same as kubo_disk_size, and copies the first @n bytes of the file, or all if it is
+ * shorter, to @head. They are not checked. */
+int64_t kubo_disk_peek(const struct path *repository, const struct cid *cid, uint8_t *head,
+		       size_t n);
+
+/* Receives a block, which has the raw codec in @cid, and the size of its file. A result other than
+ * 0 ends the listing. */
+typedef int (*kubo_disk_block_fn)(void *arg, const struct cid *cid, uint64_t bytes);
+
+/* Calls @each for all blocks of the repository. Returns 0, the result of @each, or -errno. */
+int kubo_disk_list(const struct path *repository, kubo_disk_block_fn each, void *arg);
+
+/* Returns the bytes of Kubo's database, which has its pins, or -errno. */
+int64_t kubo_disk_database_size(const struct path *repository);
+
+/* Does the same as kubo_disk_size for a damaged block, whose file may be in the quarantine. */
 int64_t kubo_disk_damaged_size(const struct path *repository, const struct cid *cid);
 
 /* Compares the file of the block @cid with the @n bytes that it must have. Returns 0 if they are
@@ -118,6 +133,10 @@ bool kubo_disk_is_own(const struct path *repository);
  * supported, in which that folder is blocks/ in the repository. Returns false if the repository has
  * another layout. */
 bool kubo_disk_blocks(const struct path *repository, struct path *ret);
+
+/* Returns whether the files below blocks/ have their default names, which this module needs to find
+ * them. */
+bool kubo_disk_has_default_names(const struct path *repository);
 
 /* Stores the path of the datastore that has the blocks in @ret, with any layout of the repository.
  * Returns false if that datastore has no folder, as with a plugin for S3, or is unknown. */

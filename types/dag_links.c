@@ -2,6 +2,10 @@
 
 #include <errno.h>
 
+#include "util/varint.h"
+
+#define PB_KEY_OF_DATA 0x0a /* This byte begins the field Data of a dag-pb block. */
+
 /* A part of a file has no link if its block is not this much larger than its content. */
 #define LINK_BYTES_MIN 32
 
@@ -64,6 +68,17 @@ static int next_pb_link(struct dag_links *links, struct dag_link *ret)
 		ret->name_len = entry.name_len - prefix_len;
 	}
 	return 1;
+}
+
+bool dag_links_has_none(const uint8_t *head, size_t n, uint64_t size)
+{
+	uint64_t data_bytes;
+	int r;
+
+	if (n == 0 || head[0] != PB_KEY_OF_DATA)
+		return false;
+	r = varint_get(head + 1, n - 1, false, &data_bytes);
+	return r > 0 && data_bytes == size - 1 - (uint64_t)r;
 }
 
 /* ---- dag-cbor ---- */

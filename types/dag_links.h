@@ -44,6 +44,12 @@ int dag_links_next(struct dag_links *links, struct dag_link *ret);
 /* Returns the number of links in the @n bytes at @data, or -EBADMSG unless all can be read. */
 int dag_links_count(uint64_t codec, const uint8_t *data, size_t n);
 
+#define DAG_LINKS_HEAD_BYTES 11 /* dag_links_has_none needs no more than so many bytes. */
+
+/* Returns true if the @n bytes at @head prove that a dag-pb block of @size bytes, which begins with
+ * them, has no links. */
+bool dag_links_has_none(const uint8_t *head, size_t n, uint64_t size);
+
 /* Appends the head of a dag-cbor list that has @n items. Returns 0 or an error of @out. */
 int dag_links_put_list(struct buf *out, size_t n);
 
