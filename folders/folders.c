@@ -7,6 +7,7 @@
 #include "cluster/cluster.h"
 #include "cluster/report.h"
 #include "content/content.h"
+#include "content/sync.h"
 #include "folders/callbacks.h"
 #include "folders/copies/folder_choices.h"
 #include "folders/copies/folder_copies.h"
@@ -24,6 +25,8 @@
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/memory_limit.h"
+
+#define STORE_MS 10000 /* A count of space waits so long for changes to be stored. */
 
 /* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
  * seconds. */
@@ -167,6 +170,18 @@ static bool is_resending(void *arg)
 	return folders->content && content_is_resending(folders->content);
 }
 
+static bool store_changes(void *arg, const atomic_bool *stop)
+{
+	struct content *content = folders_content(arg);
+	struct buf unstored = BUF_INIT(0);
+	const bool is_stored =
+	    !content ||
+	    (sync_store_all(content, STORE_MS, stop, &unstored) == 0 && unstored.len == 0);
+
+	buf_deinit(&unstored);
+	return is_stored;
+}
+
 static void set_hooks(struct folders *folders)
 {
 	const struct cluster_hooks hooks = { .tick = on_tick,
@@ -178,6 +193,7 @@ static void set_hooks(struct folders *folders)
 					     .add_to_ping = add_to_ping,
 					     .ping = on_ping,
 					     .counts = count_names,
+					     .store_changes = store_changes,
 					     .is_resending = is_resending,
 					     .silence_days = folders->versions_days,
 					     .retain_start = versions_retain_start,

@@ -309,11 +309,14 @@ static void set_deadline(struct call *call, struct waiting *waiting,
 		     rq->verb == CLUSTER_BACKUP || rq->verb == CLUSTER_ALLOW;
 	const struct store_info *info = dumps ? call_info(call) : NULL;
 	uint64_t bytes = rq->input_bytes + (info ? info->export_bytes + 1 : 0);
+	const int64_t wait_ms =
+	    rq->lasts_while_awaited
+		? call->fs->request_limit_ms
+		: waiting_deadline(call->fs->waiting->deadline_ms, call->holds_folder, bytes);
 
 	waiting->large = bytes > 0;
 	waiting->began_ms = clock_mono_ms();
-	waiting->until_ms = waiting->began_ms + waiting_deadline(call->fs->waiting->deadline_ms,
-								 call->holds_folder, bytes);
+	waiting->until_ms = wait_ms < INT64_MAX ? waiting->began_ms + wait_ms : INT64_MAX;
 }
 
 static void answer_early(struct waiting *waiting, int code, const char *reason)
@@ -333,6 +336,12 @@ static void waiting_time_out(struct waiting *waiting)
 	bool blocked = cluster_blocked(waiting->fs->cluster, &e) < 0;
 	char reason[sizeof(e.msg) + 128];
 
+	if (waiting->rq->lasts_while_awaited) {
+		answer_early(waiting, -ETIMEDOUT,
+			     waiting->fs->waiting->is_open ? FS_REQUEST_LIMIT_REASON
+							   : "the peer is shutting down");
+		return;
+	}
 	/* These requests need the agreement of other peers. */
 	if (never && blocked &&
 	    (waiting->rq->verb == CLUSTER_CHANGE || waiting->rq->verb == CLUSTER_IMPORT)) {
@@ -397,9 +406,12 @@ static void waiting_check(struct waiting_set *set, int64_t now)
 			if (!restore(waiting))
 				waiting_free(waiting);
 		} else if (waiting->interrupted) {
-			answer_early(waiting, -EINTR,
-				     "cancelled before it started, because the calling program was "
-				     "interrupted");
+			answer_early(
+			    waiting, -EINTR,
+			    waiting->rq->lasts_while_awaited
+				? "stopped, because the calling program was interrupted"
+				: "cancelled before it started, because the calling program was "
+				  "interrupted");
 		} else {
 			waiting_time_out(waiting);
 		}

@@ -63,8 +63,11 @@ http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
 
 void http_ask_forget(struct http_asked *asked)
 {
-	if (asked)
-		asked->arg = NULL;
+	if (!asked)
+		return;
+	asked->arg = NULL;
+	if (asked->peer_rq->lasts_while_awaited)
+		cluster_request_cancel(asked->peer_rq);
 }
 
 static void ask_on_answer(void *arg, struct cluster_request *peer_rq, int status)

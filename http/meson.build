@@ -81,7 +81,7 @@ http_lib = static_library('http',
   'web/rewind.c',
   'web/rewind_times.c',
   'web/search.c',
-  'web/sharing.c',
+  'web/sharing.c', 'web/space.c',
   'web/state.c',
   dependencies: [archive_dep, folders_dep, cluster_dep, content_dep, gnutls, jansson, microhttpd, threads], include_directories: root_inc)
 http_dep = declare_dependency(link_with: http_lib, include_directories: root_inc,

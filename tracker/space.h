@@ -35,6 +35,9 @@ void tracker_room_restore(struct tracker *tracker, uint64_t bytes);
 /* Copies the path of the folder with Kubo's blocks to @ret. Returns false if that is unknown. */
 bool tracker_room_folder(struct tracker *tracker, struct path *ret);
 
+/* Does the same with the path of the repository. */
+bool tracker_room_repository(struct tracker *tracker, struct path *ret);
+
 /* Returns how many bytes must remain free on the disk of pinfs's data folder, when pinfs saves
  * users' writes there. This is room_floor if that disk also has a Kubo repository that pinfs
  * created. Otherwise it is 0. */

@@ -133,3 +133,13 @@ int spool_append(struct spool *spool, const void *data, size_t n)
 	spool->len += n;
 	return 0;
 }
+
+size_t spool_read(const struct spool *spool, void *out, size_t n, uint64_t at)
+{
+	if (at >= spool->len)
+		return 0;
+	if (n > spool->len - at)
+		n = spool->len - at;
+	memcpy(out, spool->data + at, n);
+	return n;
+}

@@ -41,6 +41,9 @@ int spool_reserve(struct spool *spool, size_t n);
 /* Appends the @n bytes at @data. Returns 0, or an error of spool_reserve. */
 int spool_append(struct spool *spool, const void *data, size_t n);
 
+/* Copies up to @n bytes from the offset @at to @out, and returns their number. */
+size_t spool_read(const struct spool *spool, void *out, size_t n, uint64_t at);
+
 /*
  * Closes the descriptor of the temporary file, if the spool has one. @spool->data stays valid, but
  * the spool must not grow afterwards.

@@ -121,6 +121,7 @@ struct cluster {
 	struct spot_check *spot_check;
 	struct trust *trust;
 	struct uploads *uploads;
+	struct usage *usage;
 	struct availability *availability;
 };
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -41,6 +42,10 @@ struct cluster_hooks {
 	 * that renders the metrics, in its read transaction @txn. */
 	void (*counts)(void *arg, const struct store_txn *txn, uint64_t *ret_unstored,
 		       uint64_t *ret_unshared);
+
+	/* Has the changes in files/ stored now, and waits some seconds for that, or until *@stop is
+	 * set. Returns whether all are stored. Runs on a worker thread. */
+	bool (*store_changes)(void *arg, const atomic_bool *stop);
 
 	/* Returns whether Kubo may be about to get blocks again that it has lost. This peer then
 	 * denies no block. */

@@ -186,6 +186,7 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_ALLOW:
 	case CLUSTER_GC:
 	case CLUSTER_SCRUB:
+	case CLUSTER_COUNT_SPACE:
 	case CLUSTER_REPIN:
 	case CLUSTER_DISMISS:
 	case CLUSTER_RECOVER_ALL:

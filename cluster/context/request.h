@@ -6,9 +6,9 @@
  * the loop's thread; until then the caller must not touch it, except to cancel it. The caller frees
  * it.
  *
- * Three kinds of request are larger structures that begin with a struct cluster_request, and have
- * constructors of their own: changes (pins/change.h), imports (import/import.h) and queries of
- * statuses (rpc/query.h).
+ * Some kinds of request are larger structures that begin with a struct cluster_request, and have
+ * constructors of their own: changes (pins/change.h), imports (import/import.h), queries of
+ * statuses (rpc/query.h) and counts of space (usage/usage.h).
  */
 #pragma once
 
@@ -189,6 +189,9 @@ struct cluster_request {
 	/* The size of the dump, or of the list of pins and unpins, that the request applies. The
 	 * mount extends its timeout for a large input. */
 	uint64_t input_bytes;
+	/* The request can take hours. So a front end sets no timeout, and cancels the request when
+	 * its user stops waiting. */
+	bool lasts_while_awaited;
 
 	/* The result as JSON text, for the verbs whose comment in verbs.h mentions an answer. */
 	struct buf answer;

@@ -40,6 +40,8 @@ enum cluster_verb {
 	/* Starts a scrub of this peer's copies, in place of a running one, and does not wait for
 	 * its end. */
 	CLUSTER_SCRUB,
+	/* Counts what fills the disk of this peer's Kubo, and waits for the end (usage/usage.h). */
+	CLUSTER_COUNT_SPACE,
 	/* Connects to another peer and stays connected. In raft mode, this peer also joins the
 	 * other peer's cluster, unless this peer already belongs to a cluster. */
 	CLUSTER_PEER_ADD,

@@ -53,10 +53,7 @@ static int check_writer(struct archive_request *rq, struct err *e)
 			       "cancelled, because the calling program was interrupted; repeat the "
 			       "command to complete it");
 	if (clock_mono_ms() - write->began_ms >= write->handle->fs->request_limit_ms)
-		return err_set(e, -ETIMEDOUT,
-			       "cancelled, because the kernel would end the mount after a longer "
-			       "request; set default_request_timeout and max_request_timeout in "
-			       "/proc/sys/fs/fuse to 0, and restart pinfs");
+		return err_set(e, -ETIMEDOUT, FS_REQUEST_LIMIT_REASON);
 	return 0;
 }
 
@@ -273,12 +270,7 @@ static ssize_t read_dump(struct call *call, struct handle *handle, void *out, si
 {
 	const struct spool *dump = archive_job_dump(handle->archive_reader->source.job);
 
-	if (off >= dump->len)
-		return 0;
-	if (n > dump->len - off)
-		n = dump->len - off;
-	memcpy(out, dump->data + off, n);
-	return (ssize_t)n;
+	return (ssize_t)spool_read(dump, out, n, off);
 }
 
 static void release_dump(struct handle *handle)

@@ -93,6 +93,8 @@ static const struct http_route routes[] = {
 	  FILES_BODY_MAX },
 	{ "POST", "/web/files/resolve?path|keep", web_post_resolve, HTTP_CHANGES },
 	{ "POST", "/web/invitation", web_post_invitation },
+	{ "GET", "/web/space", web_get_space },
+	{ "POST", "/web/space/count", web_post_count, HTTP_WRITERS },
 	{ "GET", "/web/sharing", web_get_sharing },
 	{ "GET", "/web/saves", web_get_saves },
 	{ "GET", "/web/archive?n|path|list|after|text", web_get_archive, HTTP_SELECTS },

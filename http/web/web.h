@@ -216,6 +216,16 @@ bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *re
 /* Handles GET /web/peers: lists the members, including those that are down. */
 void web_get_peers(struct http_request *rq);
 
+/* ---- disk space ---- */
+
+/* Handles GET /web/space: replies with the last count of what fills Kubo's disk, and the progress
+ * of the running one. It never counts. */
+void web_get_space(struct http_request *rq);
+
+/* Handles POST /web/space/count: counts, and then replies like GET /web/space. The count stops if
+ * the client disconnects. */
+void web_post_count(struct http_request *rq);
+
 /* ---- backups ---- */
 
 /* Handles GET /web/saves: the times and the verdict of this peer's last saves to an archive, and

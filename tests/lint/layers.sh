@@ -42,12 +42,13 @@ cluster/journal:
 cluster/context: cluster/journal
 cluster/members: cluster/context
 cluster/safety: cluster/context cluster/journal cluster/members
+cluster/usage: cluster/context
 cluster/pins: cluster/context cluster/members cluster/safety
 cluster/damage: cluster/context cluster/members
 cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety
 cluster/rpc: cluster/context cluster/damage cluster/members cluster/pins cluster/safety
 cluster/replicas: cluster/context cluster/damage cluster/members cluster/pins cluster/rpc cluster/safety
-cluster: cluster/context cluster/damage cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety
+cluster: cluster/context cluster/damage cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/usage
 consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:
@@ -109,6 +110,8 @@ cluster/safety/dismissals.h
 cluster/safety/dumps.h
 cluster/safety/rights.h
 cluster/shown.h
+cluster/usage/report.h
+cluster/usage/usage.h
 folders/copies/copies_line.h
 folders/copies/folder_choices.h
 folders/copies/folder_copies.h

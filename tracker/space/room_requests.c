@@ -137,6 +137,17 @@ bool tracker_room_folder(struct tracker *tracker, struct path *ret)
 	return ret->s[0] != '\0';
 }
 
+bool tracker_room_repository(struct tracker *tracker, struct path *ret)
+{
+	bool is_known;
+
+	pthread_mutex_lock(&tracker->lock);
+	is_known = tracker->facts.blocks.s[0] != '\0';
+	*ret = tracker->facts.repository;
+	pthread_mutex_unlock(&tracker->lock);
+	return is_known;
+}
+
 int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
