@@ -113,8 +113,15 @@ void first_start_check_kubo(const struct options *options, const struct config *
 		return;
 	quote_print(stderr, "No Kubo node found: %s", answer.text);
 	kubo_local_repository(NULL, &repository);
-	if (kubo_memory_load(config->folder, &memory) == 0 &&
-	    kubo_rules_must_wait(&memory, &repository)) {
+	kubo_memory_load(config->folder, &memory); /* It is empty after an error. */
+	if (kubo_rules_lacks_disk(&memory, &repository)) {
+		quote_print(stderr,
+			    "Pins are stored and stay queued until the disk of %s is back; see "
+			    "health/problems",
+			    repository.path.s);
+		return;
+	}
+	if (kubo_rules_must_wait(&memory, &repository)) {
 		quote_print(stderr,
 			    "Pins are stored and stay queued until the Kubo %s runs again; see "
 			    "health/problems",

@@ -123,6 +123,17 @@ static void read_config(struct kubo_repository *repository)
 	json_decref(config);
 }
 
+void kubo_local_link_target(const struct path *repository, struct path *ret)
+{
+	struct path link = *repository;
+	ssize_t n;
+
+	for (size_t end = strlen(link.s); end > 1 && link.s[end - 1] == '/'; end--)
+		link.s[end - 1] = '\0';
+	n = readlink(link.s, ret->s, sizeof(ret->s) - 1);
+	ret->s[n > 0 ? n : 0] = '\0';
+}
+
 void kubo_local_repository(const char *path, struct kubo_repository *ret)
 {
 	const char *named = path ? path : getenv("IPFS_PATH");
@@ -134,8 +145,13 @@ void kubo_local_repository(const char *path, struct kubo_repository *ret)
 	else if (!kubo_disk_default(&ret->path))
 		return;
 	ret->exists = !path_lacks(ret->path.s, "config");
-	if (!ret->exists)
+	if (!ret->exists) {
+		struct path target;
+
+		kubo_local_link_target(&ret->path, &target);
+		ret->is_dangling = target.s[0] && path_lacks(ret->path.s, ".");
 		return;
+	}
 	ret->is_own = kubo_disk_is_own(&ret->path);
 	read_config(ret);
 	if (read_small(&ret->path, "version", &text))

@@ -22,6 +22,7 @@ struct kubo_repository {
 	unsigned version;         /* The version of its format, or 0 if that cannot be read. */
 	bool runs;                /* A Kubo runs with it, and listens at @api. */
 	struct kubo_port api;     /* Where its Kubo listens, or would listen. */
+	bool is_dangling;         /* @path is a link whose target is missing. */
 };
 
 /* Returns the port of @address if that is plain TCP on the loopback interface. */
@@ -34,6 +35,9 @@ uid_t kubo_local_listener(unsigned port);
 
 /* Writes the name of the account @user to @ret, or else its number. */
 void kubo_local_user_name(uid_t user, char ret[KUBO_USER_NAME_MAX]);
+
+/* Sets *@ret to the target of the link @repository, or to an empty path if that is no link. */
+void kubo_local_link_target(const struct path *repository, struct path *ret);
 
 /* Describes the repository at @path. With NULL, that is $IPFS_PATH or ~/.ipfs. */
 void kubo_local_repository(const char *path, struct kubo_repository *ret);

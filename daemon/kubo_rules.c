@@ -56,13 +56,17 @@ void kubo_rules_remember(struct kubo_memory *memory, const struct kubo_sighting 
 		memory->home = memory->latest;
 }
 
+static bool was_at(const struct kubo_known *known, const struct kubo_repository *repository)
+{
+	return known->repository.s[0] && strcmp(known->repository.s, repository->path.s) == 0;
+}
+
 /* Another repository at the same path is a replacement by the user. If one of pinfs-kubo is
  * missing, kubo_rules_obstacle prevents a new one. */
 static bool is_place_of(const struct kubo_known *known, const struct kubo_repository *repository)
 {
 	return has_id(known, repository->id) ||
-	       (known->repository.s[0] && strcmp(known->repository.s, repository->path.s) == 0 &&
-		(repository->exists || known->is_managed));
+	       (was_at(known, repository) && (repository->exists || known->is_managed));
 }
 
 bool kubo_rules_must_wait(const struct kubo_memory *memory,
@@ -70,6 +74,14 @@ bool kubo_rules_must_wait(const struct kubo_memory *memory,
 {
 	return memory->home.id[0] && !is_place_of(&memory->home, repository) &&
 	       !is_place_of(&memory->latest, repository);
+}
+
+bool kubo_rules_lacks_disk(const struct kubo_memory *memory,
+			   const struct kubo_repository *repository)
+{
+	return !repository->exists &&
+	       (was_at(&memory->home, repository) || was_at(&memory->latest, repository) ||
+		(repository->is_dangling && !memory->home.id[0]));
 }
 
 bool kubo_rules_is_stranger(const struct kubo_known *home, uid_t owner, uid_t self)
@@ -101,7 +113,7 @@ enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation)
 enum kubo_obstacle kubo_rules_obstacle(const struct kubo_repository *repository, bool was_used,
 				       const struct kubo_program *program)
 {
-	if (!repository->exists && was_used)
+	if (!repository->exists && (was_used || repository->is_dangling))
 		return KUBO_REPOSITORY_MISSING;
 	if (!repository->exists && kubo_version_is_before(program->version, KUBO_VERSION_AUTOCONF))
 		return KUBO_CANNOT_CREATE;

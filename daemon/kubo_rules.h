@@ -35,6 +35,11 @@ void kubo_rules_remember(struct kubo_memory *memory, const struct kubo_sighting 
 bool kubo_rules_must_wait(const struct kubo_memory *memory,
 			  const struct kubo_repository *repository);
 
+/* Returns whether the disk of @repository seems to be missing. That is so if the peer's Kubo was
+ * there and is not, and for a dangling link while the peer remembers no other Kubo. */
+bool kubo_rules_lacks_disk(const struct kubo_memory *memory,
+			   const struct kubo_repository *repository);
+
 /* ---- which Kubo is used ---- */
 
 struct kubo_situation {

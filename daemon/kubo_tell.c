@@ -214,6 +214,31 @@ static void advise_upgrade(void)
 		program_kubo_command());
 }
 
+/* The file @record says that content is expected. It is NULL before the first start. */
+static void explain_missing(const struct kubo_repository *repository, const struct path *record)
+{
+	char word[QUOTE_WORD_MAX];
+	struct path target;
+
+	kubo_local_link_target(&repository->path, &target);
+	if (target.s[0])
+		quote_print(
+		    stderr,
+		    "The Kubo repository %s is missing. It is a link to %s, so mount that disk.",
+		    repository->path.s, target.s);
+	else
+		quote_print(stderr,
+			    "The Kubo repository %s is missing. If it is on a disk of its own, "
+			    "mount the disk.",
+			    repository->path.s);
+	if (record)
+		quote_print(stderr, "To create a new repository, first run: rm %s",
+			    quote_shell(record->s, word, sizeof(word)));
+	if (repository->is_dangling)
+		fputs("A new repository needs an empty folder at the target of that link.\n",
+		      stderr);
+}
+
 bool kubo_tell_obstacle(const char *folder)
 {
 	const char *ipfs = variable("PINFS_IPFS");
@@ -222,23 +247,20 @@ bool kubo_tell_obstacle(const char *folder)
 	struct kubo_repository repository;
 	enum kubo_obstacle obstacle;
 	struct path record;
+	bool has_record;
 
 	if (sscanf(variable("PINFS_IPFS_VERSIONS"), "%*s version: %31s Repo version: %7s", version,
 		   format) == 2)
 		program.repository_version = (unsigned)strtoul(format, NULL, 10);
 	kubo_local_repository(NULL, &repository);
-	obstacle = kubo_rules_obstacle(&repository, is_expected(folder, &repository.path, &record),
-				       &program);
+	has_record = is_expected(folder, &repository.path, &record);
+	obstacle = kubo_rules_obstacle(&repository, has_record, &program);
 	switch (obstacle) {
 	case KUBO_NO_OBSTACLE:
 		return false;
 	case KUBO_REPOSITORY_MISSING:
-		quote_print(stderr,
-			    "The Kubo repository %s is missing. If it is on a disk of its own, "
-			    "mount the disk.",
-			    repository.path.s);
-		quote_print(stderr, "To create a new repository, first run: rm %s",
-			    quote_shell(record.s, word, sizeof(word)));
+		explain_missing(&repository, has_record ? &record : NULL);
+		puts("missing");
 		break;
 	case KUBO_CANNOT_CREATE:
 		quote_print(stderr,

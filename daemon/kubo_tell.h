@@ -18,8 +18,8 @@
  */
 void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words);
 
-/* Returns whether an obstacle prevents the start of Kubo, and explains it on standard error. The
- * script passes the facts in variables: PINFS_IPFS is the program, PINFS_IPFS_VERSIONS the output
- * of its `version --all`, and PINFS_KUBO_FOLDER the folder of the script's own files. @folder is
- * that of the peer, or NULL. */
+/* Returns whether an obstacle prevents the start of Kubo, and explains it on standard error. For a
+ * missing repository, it also prints the line "missing". The script passes the facts in variables:
+ * PINFS_IPFS is the program, PINFS_IPFS_VERSIONS the output of its `version --all`, and
+ * PINFS_KUBO_FOLDER the folder of the script's own files. @folder is that of the peer, or NULL. */
 bool kubo_tell_obstacle(const char *folder);

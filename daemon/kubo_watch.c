@@ -345,8 +345,23 @@ static struct path memory_file(const struct kubo_watch *watch)
 	return path_in(watch->opt->config_folder, KUBO_MEMORY_FILE);
 }
 
+/* Returns whether it has added the problem. A disk can come and go within a period of the view. */
+static bool report_missing_disk(const struct kubo_watch *watch, struct problems *problems)
+{
+	struct kubo_repository repository;
+	struct path target;
+
+	kubo_local_repository(watch->view.candidate.path.s, &repository);
+	if (!kubo_rules_lacks_disk(&watch->memory, &repository))
+		return false;
+	kubo_local_link_target(&repository.path, &target);
+	problems_add(problems, PROBLEM_KUBO_DISK_MISSING,
+		     fact_text("repository", repository.path.s), fact_text("target", target.s));
+	return true;
+}
+
 static void report_down(const struct kubo_watch *watch, const struct tracker_kubo *kubo,
-			struct problems *problems)
+			bool lacks_disk, struct problems *problems)
 {
 	const struct view *view = &watch->view;
 	char user[KUBO_USER_NAME_MAX];
@@ -356,13 +371,13 @@ static void report_down(const struct kubo_watch *watch, const struct tracker_kub
 		     fact_flag("started_by_run", program_started_by_run()));
 	if (kubo_guard_refuses(user)) {
 		problems_add_fact(problems, fact_text("refused_user", user));
-	} else if (view->is_supervised && !view->kubo.id[0]) {
+	} else if (view->is_supervised && !view->kubo.id[0] && !lacks_disk) {
 		problems_add_fact(problems, fact_error("start_error", view->fault.error));
 	} else if (kubo_rules_must_wait(&watch->memory, &view->candidate)) {
 		problems_add_fact(problems, fact_text("awaited", watch->memory.home.id));
 		problems_add_fact(problems, fact_text("memory", memory_file(watch).s));
 	} else {
-		problems_add_fact(problems, fact_flag("can_start", true));
+		problems_add_fact(problems, fact_flag("can_start", !lacks_disk));
 	}
 }
 
@@ -407,7 +422,9 @@ void kubo_watch_problems(struct kubo_watch *watch, struct problems *problems)
 	pthread_mutex_lock(&watch->lock);
 	memory = &watch->memory;
 	if (kubo.asked && !kubo.up)
-		report_down(watch, &kubo, problems);
+		report_down(watch, &kubo, report_missing_disk(watch, problems), problems);
+	else if (kubo.is_unreadable)
+		report_missing_disk(watch, problems);
 	report_fault(watch, &kubo, problems);
 	if (memory->replaced[0]) {
 		problems_add(problems, PROBLEM_KUBO_CHANGED, fact_text("id", memory->latest.id),

@@ -543,6 +543,22 @@ bool kubo_disk_is_own(const struct path *repository)
 	return path_has(repository->s, "created-by-pinfs");
 }
 
+int kubo_disk_noted_limit(const struct path *repository, uint64_t *ret)
+{
+	char digits[24] = "";
+	struct buf text = BUF_INIT(0);
+	const int r =
+	    path_read(path_in(repository->s, "limit-by-pinfs").s, sizeof(digits) - 1, &text, NULL);
+
+	if (r == 0 && text.len > 0)
+		memcpy(digits, text.data, text.len);
+	buf_deinit(&text);
+	if (path_error_is_failure(r))
+		return r;
+	*ret = strtoull(digits, NULL, 10);
+	return 0;
+}
+
 bool kubo_disk_blocks(const struct path *repository, struct path *ret)
 {
 	json_t *spec = kubo_disk_document(repository->s, "datastore_spec");

@@ -129,6 +129,10 @@ int kubo_disk_read_back(const struct path *blocks, const atomic_bool *stop,
  * for pinfs. The script marks such a repository with the file created-by-pinfs. */
 bool kubo_disk_is_own(const struct path *repository);
 
+/* Reads the value of Datastore.StorageMax that pinfs-kubo has noted in the file limit-by-pinfs.
+ * *@ret is 0 if that file is missing or has no such number. Returns 0 or -errno. */
+int kubo_disk_noted_limit(const struct path *repository, uint64_t *ret);
+
 /* Stores the path of the folder with the block files in @ret. Only Kubo's default layout is
  * supported, in which that folder is blocks/ in the repository. Returns false if the repository has
  * another layout. */

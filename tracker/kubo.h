@@ -29,8 +29,11 @@ struct tracker_kubo {
 	/* True if @repo was read after Kubo last became available. If false, @repo still has the
 	 * values from before Kubo became unavailable, or is zero if it was never read. */
 	bool repo_known;
-	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
+	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up.
+	 * repo.storage_max can exceed Kubo's setting if the limit follows the disk (space/room.h).
+	 */
 	struct kubo_repo repo;
+	uint64_t follows_above; /* Kubo's setting if the limit follows the disk, and otherwise 0. */
 	/* The part of repo.storage_max, in bytes, that pins cannot use because the disk fills up
 	 * first. It is 0 if pinfs cannot read the repository. */
 	uint64_t beyond_disk;
@@ -50,7 +53,7 @@ struct tracker_kubo {
 /* Copies the cached information about Kubo to @ret. Any thread may call it. */
 void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret);
 
-/* Returns the limit of the repository that this peer announces: Kubo's own limit, or less if the
+/* Returns the limit of the repository that this peer announces: repo.storage_max, or less if the
  * disk fills up first. Any thread may call it. */
 static inline uint64_t tracker_kubo_usable_max(const struct tracker_kubo *kubo)
 {
@@ -67,6 +70,10 @@ static inline uint64_t tracker_kubo_usable_max(const struct tracker_kubo *kubo)
  * above that size nor the disk is known. Any thread may call it.
  */
 bool tracker_kubo_space(struct tracker *tracker, uint64_t *ret_used, uint64_t *ret_free);
+
+/* Gives the problem that was added last the facts for the remedies RAISES_LIMIT
+ * (types/problem_kinds.h). Any thread may call it. */
+void tracker_add_limit_facts(struct tracker *tracker, struct problems *problems);
 
 /* Sets @ret to Kubo's peer ID, or to an empty ID if it is unknown. Any thread may call it. */
 void tracker_kubo_peer(const struct tracker_kubo *kubo, struct peerid *ret);

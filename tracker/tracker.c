@@ -108,6 +108,7 @@ static void on_kubo_path(struct tracker *tracker)
 
 static const struct kubo_monitor_events monitor_events = {
 	.available = on_kubo_available,
+	.follow_disk = repo_space_follow_disk,
 	.path_answered = on_kubo_path,
 	.size_answered = admission_note_size,
 };
@@ -363,6 +364,15 @@ const char *tracker_check_invariants(const struct tracker *tracker)
 	return NULL;
 }
 
+static void report_full(struct tracker *tracker, const struct kubo_repo *repo,
+			struct problems *problems)
+{
+	problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,
+		     fact_number("used_bytes", repo->repo_size),
+		     fact_number("limit_bytes", repo->storage_max));
+	tracker_add_limit_facts(tracker, problems);
+}
+
 void tracker_problems(struct tracker *tracker, struct problems *problems)
 {
 	struct tracker_kubo kubo;
@@ -389,7 +399,5 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 			     fact_error("error", kubo.repo_error));
 	else if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
 		 kubo.repo.repo_size >= kubo.repo.storage_max)
-		problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,
-			     fact_number("used_bytes", kubo.repo.repo_size),
-			     fact_number("limit_bytes", kubo.repo.storage_max));
+		report_full(tracker, &kubo.repo, problems);
 }

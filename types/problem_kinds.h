@@ -10,7 +10,7 @@
  *   {if x}...{end}       text only if the fact "x" exists, and is not false, 0 or empty
  *   {unless x}...{end}   the opposite; conditions cannot be nested
  *   {command}, {harm}    these fields of the remedy
- *   {@pinfs}, {@kubo}, {@private}, {@public}   the commands of util/program.h
+ *   {@pinfs}, {@kubo}, {@private}, {@public}, {@limit}   the commands of util/program.h
  *
  * Invariants, which tests/unit/http/problems.mjs checks for all kinds:
  * - A remedy that destroys or publishes something comes after all safe ones.
@@ -33,6 +33,7 @@ enum remedy_kind {
 	REMEDY_MANUAL, /* A person follows the text. */
 	REMEDY_SHOW_FAILED_PINS,
 	REMEDY_SHOW_PEERS,
+	REMEDY_SHOW_SPACE,
 	REMEDY_DISMISS,
 	REMEDY_REPIN,
 	REMEDY_RESTORE_REMOVED,
@@ -108,3 +109,19 @@ extern const struct problem_type problem_types_of_peer[PROBLEM_NR],
 	.command = "echo 1 > ipfs/gc", .kind = REMEDY_COLLECT,                                     \
 	DESTROYS("deletes all unpinned content here, also this machine's own copies of removed "   \
 		 "folders")
+#define SHOWS_SPACE .command = "echo count > ipfs/space; cat ipfs/space", .kind = REMEDY_SHOW_SPACE
+
+/* Whole remedies for a lack of space. tracker_add_limit_facts adds the facts of RAISES_LIMIT. */
+/* clang-format off */
+#define SEES_SPACE { ". ", "See what takes the space with `{command}`", SHOWS_SPACE }
+#define RAISES_LIMIT \
+	{ ". ", "The disk has more room: let the limit follow it with `{command}`", \
+	  .command = "{@limit} auto", .when = "limit_can_follow" }, \
+	{ ". ", "Raise the limit with `{command}`", \
+	  .command = "{@limit} SIZE", .when = "limit_can_grow" }, \
+	{ ". ", "If the disk has room, raise Datastore.StorageMax", .when = "foreign_repository" }
+#define FREES_SPACE \
+	{ ". ", "To free space, run `{command}`, which {harm}", .command = "echo NAME > ipfs/free", \
+	  .page = "To make room, free the space of a folder", \
+	  DESTROYS("deletes the earlier versions of that folder") }
+/* clang-format on */

@@ -164,10 +164,9 @@ static const char *program_named(const char *tag)
 	static const struct {
 		const char *tag, *(*command)(void);
 	} programs[] = {
-		{ "@pinfs", program_command },
-		{ "@kubo", program_kubo_command },
-		{ "@private", program_private_command },
-		{ "@public", program_public_command },
+		{ "@pinfs", program_command },           { "@kubo", program_kubo_command },
+		{ "@private", program_private_command }, { "@public", program_public_command },
+		{ "@limit", program_limit_command },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(programs); i++)
@@ -373,6 +372,7 @@ static void write_remedy(struct writer *writer, const struct remedy *remedy)
 		[REMEDY_MANUAL] = "manual",
 		[REMEDY_SHOW_FAILED_PINS] = "show_failed_pins",
 		[REMEDY_SHOW_PEERS] = "show_peers",
+		[REMEDY_SHOW_SPACE] = "show_space",
 		[REMEDY_DISMISS] = "dismiss",
 		[REMEDY_REPIN] = "repin",
 		[REMEDY_RESTORE_REMOVED] = "restore_removed",

@@ -10,6 +10,7 @@ enum command {
 	COMMAND_KUBO,
 	COMMAND_PUBLIC,
 	COMMAND_PRIVATE,
+	COMMAND_LIMIT,
 	COMMAND_MAN,
 	COMMAND_NR
 };
@@ -22,6 +23,7 @@ static const struct {
 	[COMMAND_KUBO] = { "pinfs-kubo", " --kubo" },
 	[COMMAND_PUBLIC] = { "pinfs-kubo public", " --public" },
 	[COMMAND_PRIVATE] = { "pinfs-kubo private", " --private" },
+	[COMMAND_LIMIT] = { "pinfs-kubo limit", " --limit" },
 	[COMMAND_MAN] = { "man", " --man" },
 };
 
@@ -74,6 +76,11 @@ const char *program_public_command(void)
 const char *program_private_command(void)
 {
 	return text_of(COMMAND_PRIVATE);
+}
+
+const char *program_limit_command(void)
+{
+	return text_of(COMMAND_LIMIT);
 }
 
 const char *program_man_command(void)

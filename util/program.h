@@ -37,6 +37,10 @@ const char *program_public_command(void);
  * or "./run --private". */
 const char *program_private_command(void);
 
+/* Returns the command that sets the limit of Kubo's repository, without its argument: "pinfs-kubo
+ * limit", or "./run --limit". */
+const char *program_limit_command(void);
+
 /* Returns the command that shows a manual page, without the page's name: "man", or "./run
  * --man". */
 const char *program_man_command(void);

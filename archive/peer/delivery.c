@@ -441,9 +441,10 @@ void delivery_advise(const struct delivery *delivery, char *out, size_t cap)
 			 "the disk of this peer's Kubo " DISK_LACKS_INODES
 			 ": move other files away, or use a larger peer, and repeat the command");
 	else if (delivery->has_lacked_room)
-		snprintf(out, cap,
-			 "this peer's Kubo is too full: free space on its disk, raise "
-			 "Datastore.StorageMax, or use a larger peer, and repeat the command");
+		snprintf(
+		    out, cap,
+		    "this peer's Kubo is too full: free space (see ipfs/space), raise its limit "
+		    "Datastore.StorageMax, or use a larger peer, and repeat the command");
 	else if (delivery->supply.has_wrong_block && kubo_damage_counts().unreadable > 0)
 		snprintf(out, cap,
 			 "Kubo has unreadable blocks that pinfs cannot replace: follow "

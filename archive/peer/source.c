@@ -142,6 +142,7 @@ static uint64_t reserve(void *arg, const struct archive_disk *disk)
 		return 0;
 	tracker_kubo(cluster_tracker(cluster), &kubo);
 	return room_to_leave(&(struct room){
+	    .follows_above = kubo.follows_above,
 	    .disk_size = disk->size,
 	    .repo_size = kubo.repo.repo_size,
 	    .repo_max = kubo.repo.storage_max == KUBO_NO_LIMIT ? 0 : kubo.repo.storage_max });

@@ -344,7 +344,8 @@ its name to the unit of *pinfs*; *pinfs@USER* has that for *ipfs.service*.
 Settings that give the unit a mount namespace, such as PrivateTmp= and
 ProtectSystem=, would hide the mount. If a folder of the peer is on a disk of
 its own, run *systemctl edit pinfs@USER*, and add *RequiresMountsFor=/mnt/disk*
-in the section *[Unit]*.
+in the section *[Unit]*. The disk of Kubo's repository needs no such line:
+*pinfs-kubo@USER* tries again every 30 seconds until it is there.
 
 # MIGRATION
 

@@ -226,9 +226,11 @@ void eviction_report(struct eviction *eviction, bool has_versions, struct proble
 	const uint64_t megabytes =
 	    atomic_load(&eviction->recorded_bytes) / 1000000 + (n_recorded > 0);
 
-	if ((has_versions || n_recorded > 0) && is_short_of_space(eviction->folders->cluster))
-		problems_add(problems, PROBLEM_VERSIONS_EVICTED,
-			     fact_flag("keeps_days", eviction->folders->keeps_records),
-			     fact_number("removed_versions", n_recorded),
-			     fact_number("removed_mb", megabytes));
+	if ((!has_versions && n_recorded == 0) || !is_short_of_space(eviction->folders->cluster))
+		return;
+	problems_add(problems, PROBLEM_VERSIONS_EVICTED,
+		     fact_flag("keeps_days", eviction->folders->keeps_records),
+		     fact_number("removed_versions", n_recorded),
+		     fact_number("removed_mb", megabytes));
+	tracker_add_limit_facts(eviction->folders->cluster->tracker, problems);
 }

@@ -235,6 +235,70 @@ kubo_ended() {
 	[ -s "$repository/swarm.key" ]
 }
 
+prepare() {
+	"$project/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001
+}
+
+@test "a repository is created in an empty folder, also after interruptions, and no file of the user is deleted" {
+	local step
+	real_kubo
+	mkdir -p "$HOME/disk/lost+found" "$repository.new"
+	ln -s disk "$repository"
+	touch "$HOME/disk/letter" "$repository.new/letter"
+	run -1 prepare
+	[ "$(ls -A "$HOME/disk")" = $'letter\nlost+found' ]
+	rm "$HOME/disk/letter"
+
+	stage "the script is killed before the repository is complete, and before two of its entries move"
+	for step in "-T *" "*/datastore *" "*/.drafted-by-pinfs/config *"; do
+		printf '#!/bin/bash\n[[ $* != %s ]] || exec kill -KILL $PPID\nexec %s "$@"\n' "${step// /\\ }" "$(PATH=${PATH#*:} type -P mv)" >"$programs/mv"
+		chmod +x "$programs/mv"
+		run -137 prepare
+		[ ! -e "$repository/config" ]
+	done
+	rm "$programs/mv"
+	prepare
+	ipfs repo stat
+	[ -z "$(find "$HOME/disk" -mindepth 1 -maxdepth 1 -name '.*')" ]
+	[ -L "$repository" ]
+	[ -e "$repository.new/letter" ]
+}
+
+limit() {
+	"$project/packages/pinfs-kubo" limit "$@"
+}
+
+storage_max() {
+	jq -r .Datastore.StorageMax "$repository/config"
+}
+
+@test "the limit takes sizes as people write them, and only in a repository of pinfs" {
+	local size
+	real_kubo
+	run -1 limit auto
+	[[ $output == "There is no Kubo repository"* ]]
+	prepare
+	for size in "500 GB=500GB" 1,5t=1.5t 200GiB=200GiB; do
+		limit "${size%=*}"
+		[ "$(storage_max)" = "${size#*=}" ]
+	done
+	for size in "500=needs a unit" "80%=needs a unit" "1,500GB=thousands" "0GB=above 0" "-1GB=above 0" "99999999TB=below" "=missing"; do
+		run -2 limit "${size%=*}"
+		[[ $output == *"${size#*=}"* ]]
+	done
+
+	stage "auto keeps the size, and a user's later number differs from the noted one"
+	limit 10MB
+	limit auto
+	[ "$(storage_max) $(<"$repository/limit-by-pinfs")" = "10000001B 10000001" ]
+	limit 10000001B
+	[ ! -e "$repository/limit-by-pinfs" ]
+
+	rm "$repository/created-by-pinfs"
+	run -1 limit 1TB
+	[[ $output == *"its settings are yours"* ]]
+}
+
 @test "a repository that is missing because its disk is not mounted is not replaced by a new one" {
 	real_kubo
 	run_both

@@ -115,7 +115,7 @@ within_an_hour() {
 	kubo_stop
 	kubo_start
 	pinfs_start "$M" "$C"
-	wait_for 20 grep 'earlier versions of files/ end before their time, the brief ones first: raise' "$M/health/problems"
+	wait_for 20 grep 'earlier versions of files/ end before their time, the brief ones first. See.*ipfs/space.*raise Datastore' "$M/health/problems"
 	ipfs config Datastore.StorageMax 10GB
 	wait_for 20 jq -e '.expire_at | fromdate < now + 900' "$M/pins/$oldest.json"
 	[ "$(hours_left "$newer")" = 168 ]

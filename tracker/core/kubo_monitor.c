@@ -96,6 +96,9 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 	struct tracker *tracker = arg;
 	struct kubo_monitor *monitor = &tracker->monitor;
 	bool due = status == 0 && monitor->known.up && monitor->repo_due;
+	struct kubo_repo limited = status == 0 ? *repo : (struct kubo_repo){ 0 };
+	const uint64_t follows_above =
+	    status == 0 ? monitor->events->follow_disk(tracker, &limited) : 0;
 
 	monitor->stat_call = NULL;
 	monitor->n_disk_errors = is_disk_error(status, e) ? monitor->n_disk_errors + 1 : 0;
@@ -106,7 +109,8 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 	monitor->known.repo_error_lasts =
 	    status < 0 && clock_mono_ms() - monitor->size_failing_ms >= LASTING_MS;
 	if (status == 0) {
-		monitor->known.repo = *repo;
+		monitor->known.repo = limited;
+		monitor->known.follows_above = follows_above;
 		monitor->known.repo_ns = clock_now_ns();
 		monitor->known.repo_known = monitor->known.up;
 	}
@@ -126,7 +130,8 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 
 void kubo_monitor_refresh_repo(struct tracker *tracker)
 {
-	if (tracker->monitor.stat_call || tracker->closing)
+	if (tracker->monitor.stat_call || tracker->closing ||
+	    (tracker->monitor.path_call && !facts_repository(tracker)))
 		return;
 	runtime_ref(tracker);
 	if (kubo_repo_stat(tracker->opt.kubo, on_repo, tracker, &tracker->monitor.stat_call) < 0)
@@ -170,6 +175,8 @@ static void on_path(void *arg, int status, const char *path, const struct err *e
 	monitor->path_call = NULL;
 	snprintf(monitor->ipfs_path.s, sizeof(monitor->ipfs_path.s), "%s", status == 0 ? path : "");
 	monitor->events->path_answered(tracker);
+	if (monitor->known.up && monitor->repo_due)
+		kubo_monitor_refresh_repo(tracker);
 	runtime_unref(tracker);
 }
 

@@ -42,6 +42,9 @@ struct kubo_monitor_events {
 	void (*path_answered)(struct tracker *tracker);
 	/* Reports that a request for the size of Kubo's repository has succeeded or failed. */
 	void (*size_answered)(struct tracker *tracker);
+	/* Raises the limit in Kubo's answer @repo if it follows the disk, before other threads see
+	 * it. Returns tracker_kubo.follows_above. */
+	uint64_t (*follow_disk)(struct tracker *tracker, struct kubo_repo *repo);
 };
 
 struct kubo_monitor {
@@ -108,7 +111,8 @@ void kubo_monitor_suspect(struct tracker *tracker);
  * that all pins are compared with Kubo. */
 void kubo_monitor_note_restart(struct tracker *tracker);
 
-/* Requests the size of Kubo's repository, unless such a request is running. */
+/* Requests the size of Kubo's repository, unless such a request is running. The limit depends on
+ * the repository, so the request waits while only Kubo can tell where that is. */
 void kubo_monitor_refresh_repo(struct tracker *tracker);
 
 /* Detects a garbage collection that Kubo or another program has started. Call it each second. */

@@ -7,6 +7,7 @@
 #include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/disk_space.h"
+#include "util/program.h"
 
 #define LOG_AREA "tracker"
 #include "util/log.h"
@@ -104,6 +105,31 @@ bool admission_must_wait(const struct op *op)
 
 /* ---- admitting and stopping pins ---- */
 
+/* Writes the error text of a pin that does not fit to @ret. */
+static void explain(const struct room *room, bool lacks_inodes, char ret[STATUS_ERROR_MAX])
+{
+	const enum room_obstacle obstacle = room_obstacle(room);
+
+	if (lacks_inodes)
+		snprintf(ret, STATUS_ERROR_MAX,
+			 STATUS_NO_ROOM
+			 ": the content does not fit on Kubo's disk, which " DISK_LACKS_INODES
+			 "; move other files away, or " ROOM_ADVICE);
+	else if (obstacle == OBSTACLE_DISK)
+		snprintf(ret, STATUS_ERROR_MAX,
+			 STATUS_NO_ROOM
+			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
+			 "free; free space there, or " ROOM_ADVICE,
+			 room_megabytes((int64_t)room_kept_free(room)));
+	else
+		snprintf(ret, STATUS_ERROR_MAX,
+			 STATUS_NO_ROOM
+			 ": the content does not fit into Kubo's limit of %lld MB; raise it "
+			 "with `%s %s`, or " ROOM_ADVICE,
+			 room_megabytes((int64_t)room->repo_max), program_limit_command(),
+			 obstacle == OBSTACLE_LOW_LIMIT ? "auto" : "SIZE");
+}
+
 /* Records that a pin fails for lack of space, and writes its error text to @ret. @miss is the
  * record of the pin, or NULL. */
 static void refuse(struct tracker *tracker, const struct room *room, const struct miss *miss,
@@ -112,24 +138,10 @@ static void refuse(struct tracker *tracker, const struct room *room, const struc
 	struct repo_space *space = &tracker->space;
 
 	/* While there is room, the reason is what has stopped the last attempt. */
-	if (miss && room_for_pins(room) > 0 ? miss->lacked_inodes : room_is_limited_by_inodes(room))
-		snprintf(ret, STATUS_ERROR_MAX,
-			 STATUS_NO_ROOM
-			 ": the content does not fit on Kubo's disk, which " DISK_LACKS_INODES
-			 "; move other files away, or remove pins, which deletes their content");
-	else if (room_is_limited_by_disk(room))
-		snprintf(ret, STATUS_ERROR_MAX,
-			 STATUS_NO_ROOM
-			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
-			 "free; free space there, or remove pins, which deletes their content",
-			 room_megabytes((int64_t)room_reserve(room)));
-	else
-		snprintf(ret, STATUS_ERROR_MAX,
-			 STATUS_NO_ROOM
-			 ": the content does not fit into Kubo's limit of %lld MB; raise "
-			 "Datastore.StorageMax and restart Kubo, or remove pins, which deletes "
-			 "their content",
-			 room_megabytes((int64_t)room->repo_max));
+	explain(room,
+		miss && room_for_pins(room) > 0 ? miss->lacked_inodes
+						: room_is_limited_by_inodes(room),
+		ret);
 	if (!space->has_refused || room_for_pins(room) < space->least)
 		space->least = room_for_pins(room);
 	space->has_refused = space->was_wanted = true;

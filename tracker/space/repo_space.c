@@ -85,7 +85,7 @@ bool tracker_kubo_space(struct tracker *tracker, uint64_t *ret_used, uint64_t *r
 
 /* ---- the repository ---- */
 
-/* Kubo may have reported its size before its path, so the space is announced again. */
+/* The space that the peer announces depends on the disk, so it is announced again. */
 static void set_block_store(struct tracker *tracker, const struct path *block_store)
 {
 	if (strcmp(tracker->space.block_store.s, block_store->s) == 0)
@@ -153,6 +153,44 @@ bool repo_space_has_fetched(const struct op *op)
 	       (op->progress == PROGRESS_FETCHING || !op_is_stalled(op));
 }
 
+/* ---- the limit ---- */
+
+uint64_t repo_space_follow_disk(struct tracker *tracker, struct kubo_repo *repo)
+{
+	const struct tracker_kubo *known = &tracker->monitor.known;
+	const uint64_t setting = repo->storage_max;
+	uint64_t noted;
+	struct room room;
+
+	if (!tracker->facts.is_guarded)
+		return 0;
+	/* An error of the disk must not lower the limit, because that would end earlier versions.
+	 */
+	if (kubo_disk_noted_limit(&tracker->facts.repository, &noted) < 0)
+		noted = known->follows_above;
+	if (noted == 0 || noted != setting)
+		return 0;
+	if (!tracker_room_measure(tracker, &room)) {
+		repo->storage_max = MAX(setting, known->repo.storage_max);
+		return setting;
+	}
+	room.repo_size = repo->repo_size;
+	room.follows_above = setting;
+	repo->storage_max = MIN(room_limit(&room), KUBO_NO_LIMIT - 1);
+	return setting;
+}
+
+void tracker_add_limit_facts(struct tracker *tracker, struct problems *problems)
+{
+	struct room room;
+	const bool is_guarded = tracker_room_measure(tracker, &room) && room.guarded;
+	const enum room_obstacle obstacle = is_guarded ? room_obstacle(&room) : OBSTACLE_DISK;
+
+	problems_add_fact(problems, fact_flag("limit_can_follow", obstacle == OBSTACLE_LOW_LIMIT));
+	problems_add_fact(problems, fact_flag("limit_can_grow", obstacle == OBSTACLE_LIMIT));
+	problems_add_fact(problems, fact_flag("foreign_repository", !is_guarded));
+}
+
 /* ---- the size ---- */
 
 static void note_usable(struct tracker *tracker)
@@ -198,6 +236,7 @@ bool repo_space_note_size(struct tracker *tracker)
 	forget_collected(tracker);
 	space->state.repo_size = tracker->monitor.known.repo.repo_size;
 	space->state.repo_max = tracker->monitor.known.repo.storage_max;
+	space->state.follows_above = tracker->monitor.known.follows_above;
 	space->state.inode_bytes = is_measured ? room.inode_bytes : room.collected_inode_bytes;
 	if (tracker->monitor.known.repo_ns != 0)
 		room_note_size(&space->state,

@@ -85,6 +85,10 @@ struct repo_space {
  * has reported its path. */
 void repo_space_locate(struct tracker *tracker);
 
+/* Implements kubo_monitor_events.follow_disk. The limit of a guarded repository follows the disk
+ * while Kubo's setting is the number that pinfs-kubo has noted. */
+uint64_t repo_space_follow_disk(struct tracker *tracker, struct kubo_repo *repo);
+
 /* Copies the repository's size and limit, as Kubo has last reported them, from tracker.monitor.
  * Returns false if that answer is outdated, and Kubo is being asked again. */
 bool repo_space_note_size(struct tracker *tracker);

@@ -5,7 +5,9 @@
 #define RESERVE_MAX (1024 * MIB)
 #define FLOOR_PART 10
 #define FLOOR_MAX (256 * MIB)
-#define NEAR_PART 10 /* Garbage is collected in the last tenth of StorageMax, as in Kubo. */
+#define SPARED_PART 5 /* A limit that follows the disk spares a fifth of the available space. */
+#define SPARED_MAX UINT64_C(20000000000)
+#define NEAR_PART 10 /* Garbage is collected in the last tenth of the limit, as in Kubo. */
 #define NOISE MIB    /* Kubo's database grows by so much without any content */
 /* Without much growth, a collection waits for so many times the duration of the last one. */
 #define REST_URGENT_FACTOR 20
@@ -34,12 +36,36 @@ uint64_t room_floor(const struct room *room)
 	return lesser(room->disk_size / FLOOR_PART, FLOOR_MAX);
 }
 
+/* Returns the limit that the disk alone suggests. */
+static uint64_t share_of_disk(const struct room *room)
+{
+	const uint64_t available = room->repo_size + room->disk_free;
+
+	return available - lesser(available / SPARED_PART, SPARED_MAX);
+}
+
+uint64_t room_limit(const struct room *room)
+{
+	return greater(room->follows_above, share_of_disk(room));
+}
+
+/* Returns the free space of the disk below which Kubo is short of space, or 0 if the disk does not
+ * decide that. */
+static uint64_t short_below(const struct room *room)
+{
+	const uint64_t headroom = room->repo_size / (ROOM_SHORT_PART - 1);
+	const uint64_t least_limit = room->repo_size + headroom;
+
+	if (room->repo_max == 0)
+		return headroom;
+	if (room->follows_above == 0 || room->follows_above >= least_limit)
+		return 0;
+	return headroom + lesser(least_limit / (SPARED_PART - 1), SPARED_MAX);
+}
+
 uint64_t room_to_leave(const struct room *room)
 {
-	const uint64_t short_below =
-	    room->repo_max > 0 ? 0 : room->repo_size / (ROOM_SHORT_PART - 1);
-
-	return greater(room_reserve(room), short_below) + room_reserve(room) / 2;
+	return greater(room_reserve(room), short_below(room)) + room_reserve(room) / 2;
 }
 
 static int64_t on_disk(const struct room *room)
@@ -59,6 +85,11 @@ int64_t room_for_pins(const struct room *room)
 	return on_disk(room) < in_repository(room) ? on_disk(room) : in_repository(room);
 }
 
+uint64_t room_kept_free(const struct room *room)
+{
+	return (uint64_t)((int64_t)room->disk_free - room_for_pins(room));
+}
+
 bool room_is_limited_by_disk(const struct room *room)
 {
 	return room_for_pins(room) == on_disk(room);
@@ -66,7 +97,17 @@ bool room_is_limited_by_disk(const struct room *room)
 
 bool room_is_limited_by_inodes(const struct room *room)
 {
-	return room->is_inode_bound && room_is_limited_by_disk(room);
+	return room->is_inode_bound && (room_is_limited_by_disk(room) || room->follows_above > 0);
+}
+
+enum room_obstacle room_obstacle(const struct room *room)
+{
+	const uint64_t present = greater(room->repo_max, room->repo_size);
+
+	if (room->follows_above > 0 || room_is_limited_by_disk(room) || on_disk(room) <= 0)
+		return OBSTACLE_DISK;
+	return share_of_disk(room) > present + present / ROOM_SHORT_PART ? OBSTACLE_LOW_LIMIT
+									 : OBSTACLE_LIMIT;
 }
 
 int64_t room_for_users(const struct room *room)
@@ -83,8 +124,14 @@ static bool is_disk_near_limit(const struct room *room)
  * that near. */
 static uint64_t near_margin(const struct room *room)
 {
+	const uint64_t share = share_of_disk(room);
+
 	if (is_disk_near_limit(room))
 		return room_reserve(room) / 2;
+	/* Garbage also leaves the spared space alone while Datastore.StorageMax lets pins use it.
+	 */
+	if (room->follows_above > 0 && room->repo_size > share - share / NEAR_PART)
+		return share / NEAR_PART;
 	if (in_repository(room) < (int64_t)room->repo_max / NEAR_PART)
 		return room->repo_max / NEAR_PART;
 	return 0;

@@ -3,7 +3,8 @@
  * admission.c and repo_gc.c apply them.
  *
  * A repository that pinfs created is *guarded*. These limits apply to it:
- *   - Pinning stops when the repository's size reaches Kubo's setting Datastore.StorageMax.
+ *   - Pinning stops when the repository's size reaches its *limit*. That is Kubo's setting
+ * Datastore.StorageMax, or more if the limit *follows the disk* (room_limit).
  *   - Pins must leave a part of the disk free, the *reserve*.
  *   - Reads and writes by users of this peer must leave a smaller part of the disk free, the
  *     *floor*. So users can still work on a peer that is full of pins.
@@ -30,7 +31,9 @@ struct room {
 	/* These four fields count inodes too; see struct disk_space. */
 	uint64_t disk_size, disk_free, inode_bytes;
 	bool is_inode_bound;
-	uint64_t repo_size, repo_max; /* @repo_max is Datastore.StorageMax; 0 means no limit. */
+	uint64_t repo_size, repo_max; /* @repo_max is the limit; 0 means no limit. */
+	/* Datastore.StorageMax if the limit follows the disk, and otherwise 0. */
+	uint64_t follows_above;
 
 	/* The remaining fields are the *schedule*. They are 0 until the first collection or unpin.
 	 */
@@ -50,10 +53,30 @@ struct room {
 	struct backoff pause; /* No collection is due during this pause. */
 };
 
+/* Returns the limit that follows the disk. Of the space that the repository could have, it leaves a
+ * fifth free, and at most 20 GB. It is at least @follows_above. */
+uint64_t room_limit(const struct room *room);
+
+/* What a user has to change so that more pins fit. */
+enum room_obstacle {
+	OBSTACLE_DISK,      /* The disk is too full. */
+	OBSTACLE_LIMIT,     /* The limit is a fixed number, and only a larger number helps. */
+	OBSTACLE_LOW_LIMIT, /* The limit is a fixed number, and would be clearly higher if it
+			       followed the disk. */
+};
+
+/* Returns the obstacle. It is OBSTACLE_DISK if the repository is not guarded. */
+enum room_obstacle room_obstacle(const struct room *room);
+
+/* The end of a message about a lack of space. */
+#define ROOM_ADVICE                                                                                \
+	"see ipfs/space for what takes the space, and write a name to ipfs/free, which deletes "   \
+	"its earlier versions"
+
 /* Returns how many bytes pins may still add; negative if they have exceeded their limit. */
 int64_t room_for_pins(const struct room *room);
 
-/* Returns whether the disk determines that result, and not Datastore.StorageMax. */
+/* Returns whether the disk determines that result, and not the limit. */
 bool room_is_limited_by_disk(const struct room *room);
 
 /* Returns whether the inodes of the disk determine it. */
@@ -66,6 +89,10 @@ int64_t room_for_users(const struct room *room);
 /* Returns the reserve: the bytes that pins must leave free on the disk. It is a fifth of the disk,
  * and at most 1 GiB. */
 uint64_t room_reserve(const struct room *room);
+
+/* Returns the bytes that stay free on the disk when pins have used all their room. That is the
+ * reserve, or more because of the limit. */
+uint64_t room_kept_free(const struct room *room);
 
 /* Returns the floor: the bytes that users' reads and writes must leave free on the disk. It is a
  * tenth of the disk, and at most 256 MiB. */

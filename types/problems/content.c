@@ -56,14 +56,15 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
 		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",
-		{ { "; ", "raise Datastore.StorageMax" },
+		{ SEES_SPACE, RAISES_LIMIT, FREES_SPACE,
 		  { ", or ", "write to ipfs/gc, which {harm}", COLLECTS } },
 	},
 	[PROBLEM_PINS_DO_NOT_FIT] = {
 		"pins_do_not_fit", SEVERITY_ERROR,
 		"pinning has stopped for {pins} {pins|pin|pins}: {reason}. It resumes when "
 		"there is room",
-		{ { ". ", "To hold no copies here, start with --on-demand" } },
+		{ { NULL, "See what takes the space with `{command}`", SHOWS_SPACE },
+		  { ". ", "To hold no copies here, start with --on-demand" } },
 	},
 	[PROBLEM_PINS_FAILED] = {
 		"pins_failed", SEVERITY_ERROR,
@@ -75,7 +76,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"disks_filling", SEVERITY_WARNING,
 		"the disks of the cluster are full in {days} days at the present growth, first "
 		"that of {peer}",
-		{ { ": ", "add a machine or a larger disk" },
+		{ SEES_SPACE,
+		  { ". ", "Add a machine or a larger disk" },
+		  FREES_SPACE,
 		  { ", or ", "remove pins; see status/summary",
 		    .page = "remove what you do not need",
 		    DESTROYS("deletes their content on all machines") } },

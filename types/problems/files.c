@@ -157,11 +157,9 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"versions_evicted", SEVERITY_WARNING,
 		"Kubo is short of space, so earlier versions of files/ end before their time, "
 		"the brief ones first{if keeps_days}, down to one for each day{end}",
-		{ { ": ", "raise Datastore.StorageMax" },
-		  { ", or ", "remove what you do not need with rm -r files/NAME~versions",
-		    DESTROYS("deletes these earlier versions on all machines") },
-		  { "; ",
-		    "then write to ipfs/gc{unless removed_versions}, which deletes all unpinned "
+		{ SEES_SPACE, RAISES_LIMIT, FREES_SPACE,
+		  { ". ",
+		    "Or write to ipfs/gc{unless removed_versions}, which deletes all unpinned "
 		    "content here{end}{if removed_versions}. That write also deletes the "
 		    "{removed_versions} removed versions, of at most {removed_mb} MB, that only "
 		    "files/~versions of this machine still shows{end}",

@@ -4,6 +4,15 @@
 
 /* clang-format off */
 const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
+	[PROBLEM_KUBO_DISK_MISSING] = {
+		"kubo_disk_missing", SEVERITY_ERROR,
+		"the disk with the content seems to be missing: there is no Kubo repository at "
+		"{repository}{if target}, which is a link to {target}{end}",
+		{ { ". ",
+		    "Connect and mount that disk. A Kubo that pinfs has started then continues by "
+		    "itself; restart any other one" },
+		  { ". ", "If the repository is gone for good, see docs/repair.md#a-missing-disk" } },
+	},
 	[PROBLEM_KUBO_DOWN] = {
 		"kubo_down", SEVERITY_ERROR,
 		"Kubo does not answer, pins stay queued: {error} (since {time})",
@@ -51,9 +60,11 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		"kubo_disk_full", SEVERITY_ERROR,
 		"Kubo's disk is full, so pins fail"
 		"{if lacks_inodes}. It " DISK_LACKS_INODES "{end}",
-		{ { ": ",
-		    "free space on that disk, then restart Kubo, which may not write before; "
-		    "the pins are retried. A Kubo that pinfs has started restarts by itself" } },
+		{ SEES_SPACE,
+		  { ". ",
+		    "Free space on that disk, then restart Kubo, which may not write before; "
+		    "the pins are retried. A Kubo that pinfs has started restarts by itself" },
+		  FREES_SPACE },
 	},
 	[PROBLEM_KUBO_PINS_DAMAGED] = {
 		"kubo_pins_damaged", SEVERITY_ERROR,

@@ -265,6 +265,9 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"disk_nearly_full", SEVERITY_WARNING,
 		"the disk of the data folder is nearly full: {free_mib} MiB are free"
 		"{if lacks_inodes}, but it " DISK_LACKS_INODES "{end}",
+		{ { ". ", "If the content is on that disk, see what takes the space with `{command}`",
+		    SHOWS_SPACE },
+		  FREES_SPACE },
 	},
 	[PROBLEM_STORE_NEARLY_FULL] = {
 		"store_nearly_full", SEVERITY_WARNING,

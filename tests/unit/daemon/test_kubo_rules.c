@@ -34,6 +34,17 @@ static void see(struct kubo_situation *situation, const struct kubo_known *kubo,
 	kubo_rules_remember(&situation->memory, &sighting);
 }
 
+TEST(a_dangling_link_is_a_missing_disk_unless_the_content_is_elsewhere)
+{
+	struct kubo_situation situation = bare_machine();
+
+	assert_false(kubo_rules_lacks_disk(&situation.memory, &situation.repository));
+	situation.repository.is_dangling = true;
+	assert_true(kubo_rules_lacks_disk(&situation.memory, &situation.repository));
+	see(&situation, &of_service, true);
+	assert_false(kubo_rules_lacks_disk(&situation.memory, &situation.repository));
+}
+
 TEST(a_peer_waits_for_its_kubo_and_uses_a_replacement_that_answers)
 {
 	struct kubo_situation situation = bare_machine();

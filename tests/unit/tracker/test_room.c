@@ -5,6 +5,7 @@
 
 #define MB INT64_C(1000000)
 #define MINUTE_MS INT64_C(60000)
+#define GB (1000 * MB)
 #define GIB (INT64_C(1) << 30)
 
 static const struct room_miss none;
@@ -55,6 +56,61 @@ TEST(garbage_is_collected_near_either_limit_and_when_room_is_wanted)
 	assert_int_equal(0, room_collect_ms(&room, false));
 	room = small_disk(10 * MB, 65 * MB);
 	assert_int_equal(0, room_collect_ms(&room, false));
+}
+
+/* A disk of 1000 GB with a limit that follows it, and @used and @left GB. */
+static struct room following(int64_t least, int64_t used, int64_t left)
+{
+	struct room room = { .guarded = true,
+			     .disk_size = 1000 * GB,
+			     .disk_free = (uint64_t)(left * GB),
+			     .repo_size = (uint64_t)(used * GB),
+			     .follows_above = (uint64_t)(least * GB) };
+
+	room.repo_max = room_limit(&room);
+	return room;
+}
+
+TEST(a_limit_that_follows_the_disk_leaves_a_fifth_or_20_gb_and_never_falls_below_the_setting)
+{
+	assert_int_equal(40 * GB, following(1, 10, 40).repo_max);
+	assert_int_equal(980 * GB, following(1, 100, 900).repo_max);
+	assert_int_equal(800 * GB, following(800, 100, 200).repo_max);
+}
+
+TEST(garbage_leaves_the_20_gb_alone_also_below_the_setting)
+{
+	struct room room = following(800, 200, 30);
+
+	assert_int_equal(0, room_collect_ms(&room, false));
+	assert_false(room_is_urgent(&room, false));
+	room.follows_above = 0;
+	assert_int_equal(INT64_MAX, room_collect_ms(&room, false));
+	room = following(800, 200, 60);
+	assert_int_equal(INT64_MAX, room_collect_ms(&room, false));
+}
+
+TEST(an_archive_does_not_lower_the_limit_until_versions_end)
+{
+	struct room room = following(1, 380, 500);
+
+	assert_int_equal(40 * GB + GIB / 2, room_to_leave(&room));
+	room = following(800, 380, 500);
+	assert_int_equal(GIB + GIB / 2, room_to_leave(&room));
+}
+
+TEST(the_limit_is_the_obstacle_only_if_it_is_fixed_and_the_disk_has_room)
+{
+	struct room room = following(1, 500, 20);
+
+	assert_int_equal(OBSTACLE_DISK, room_obstacle(&room));
+	assert_int_equal(20 * GB, room_kept_free(&room));
+	room.follows_above = 0;
+	assert_int_equal(OBSTACLE_LIMIT, room_obstacle(&room));
+	room.disk_free = 400 * GB;
+	assert_int_equal(OBSTACLE_LOW_LIMIT, room_obstacle(&room));
+	room.disk_free = GB;
+	assert_int_equal(OBSTACLE_DISK, room_obstacle(&room));
 }
 
 TEST(a_collection_is_repeated_only_after_growth_or_an_unpin)

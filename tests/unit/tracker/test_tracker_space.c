@@ -147,6 +147,27 @@ TEST_WITH(df_never_shows_more_than_the_disk_has, setup, teardown)
 	assert_df(f, 10 * MB, 0);
 }
 
+static uint64_t limit_for(struct fix *f, uint64_t setting)
+{
+	struct tracker_kubo kubo;
+
+	announced(f, setting);
+	tracker_kubo(f->t, &kubo);
+	return kubo.repo.storage_max;
+}
+
+TEST_WITH(the_limit_follows_the_disk_only_while_kubo_has_the_noted_number, setup, teardown)
+{
+	struct fix *f = *state;
+
+	guard_repository();
+	assert_int_equal(5 * MB, limit_for(f, 5 * MB));
+	assert_true(has_problem(f, "pinfs-kubo limit auto"));
+	folder_put(repository.folder, "limit-by-pinfs", "5000000\n");
+	assert_int_equal(408 * MB, limit_for(f, 5 * MB));
+	assert_int_equal(20 * MB, limit_for(f, 20 * MB));
+}
+
 TEST_WITH(the_disk_of_the_datastore_with_the_blocks_counts, setup, teardown)
 {
 	static const char *const specs[] = {
@@ -177,17 +198,17 @@ TEST_WITH(a_peer_that_cannot_measure_the_disk_announces_the_limit_of_kubo, setup
 	assert_int_equal(9990 * MB, announced(f, 10000 * MB));
 }
 
-TEST_WITH(the_space_is_announced_again_if_kubo_reports_its_path_after_its_size, setup, teardown)
+TEST_WITH(the_space_is_announced_only_when_kubo_has_reported_its_path, setup, teardown)
 {
 	struct fix *f = *state;
 
 	kubo_fake_hold(f->kubo, KUBO_FAKE_PATH, true);
 	fix_start(f);
-	while (f->repos == 0)
+	while (kubo_fake_calls(f->kubo, KUBO_FAKE_PATH) == 0)
 		fix_step(f);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_PATH, false);
 	fix_settle(f, 0);
-	assert_int_equal(2, f->repos);
+	assert_int_equal(1, f->repos);
 }
 
 TEST_WITH(a_full_disk_of_another_repository_changes_only_the_announcement, setup, teardown)

@@ -9,12 +9,12 @@ TEST(problems_are_listed_by_kind_whichever_module_reports_first)
 	struct problems problems = { .n = 0 }, copy = { .n = 0 };
 
 	problems_add(&problems, PROBLEM_PINS_FAILED, fact_number("pins", 1));
-	problems_add(&problems, PROBLEM_DISK_NEARLY_FULL);
-	problems_add_fact(&problems, fact_number("free_mib", 9));
+	problems_add(&problems, PROBLEM_STORE_UNWRITABLE);
+	problems_add_fact(&problems, fact_text("reason", "the disk is full"));
 	problems_add(&problems, PROBLEM_PINS_FAILED, fact_number("pins", 2));
 	problems_append(&copy, &problems);
 	problems_deinit(&problems);
-	assert_string_equal("the disk of the data folder is nearly full: 9 MiB are free\n"
+	assert_string_equal("the disk is full\n"
 			    "pins in error: 1; see status/errors\n"
 			    "pins in error: 2; see status/errors\n",
 			    take_lines(&copy).s);
