@@ -79,6 +79,8 @@ struct tracker_gc_watch {
 	void (*each)(struct tracker_gc_watch *watch, const char *key, const char *error);
 	/* Receives 0 or -errno when the collection has ended; never inside tracker_gc. */
 	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
+	/* For @done: by how much the repository has shrunk, or -1 if that is unknown. */
+	int64_t freed_bytes;
 };
 
 /*
@@ -95,6 +97,10 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 
 /* Works like tracker_gc without a watch, but returns 0 in place of starting a collection. */
 int tracker_admit_gc(struct tracker *tracker, struct err *e);
+
+/* Returns 0 if a collection may delete no more than an automatic one would. Otherwise it could
+ * delete content of lost pins or below a hole, and the result is -EBUSY with the reason in @e. */
+int tracker_check_gc_is_harmless(struct tracker *tracker, struct err *e);
 
 /* Returns whether automatic collections wait, because Kubo has lost pins. Unpinning
  * then frees no space. Any thread may call it. */

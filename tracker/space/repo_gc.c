@@ -25,6 +25,7 @@ void repo_gc_init(struct tracker *tracker)
 {
 	list_init(&tracker->space.gc.watches);
 	list_init(&tracker->space.gc.waiting);
+	tracker->space.gc.freed_bytes = -1;
 	tracker->space.gc.has_record = gc_record_load(store_folder(tracker->opt.store),
 						      &tracker->space.state, clock_mono_ms());
 	tracker->space.gc.recorded = tracker->space.state;
@@ -118,7 +119,9 @@ static void cancel_steps(struct tracker *tracker)
 {
 	restore_pins_cancel(&tracker->space.gc.restoration);
 	partial_pin_cancel(tracker);
-	if (tracker->space.gc.call)
+	if (tracker->space.gc.size_call)
+		kubo_cancel(tracker->space.gc.size_call);
+	else if (tracker->space.gc.call)
 		kubo_cancel(tracker->space.gc.call);
 }
 
@@ -259,13 +262,14 @@ static void on_gc_entry(void *arg, const char *key, const char *error)
 		watch->each(watch, key, error);
 }
 
-static void end_watches(struct list *watches, int status, const struct err *e)
+static void end_watches(struct list *watches, int status, int64_t freed_bytes, const struct err *e)
 {
 	while (!list_empty(watches)) {
 		struct tracker_gc_watch *watch =
 		    container_of(watches->next, struct tracker_gc_watch, item);
 
 		list_del(&watch->item);
+		watch->freed_bytes = freed_bytes;
 		watch->done(watch, status, e);
 	}
 }
@@ -313,9 +317,8 @@ static void keep_error(struct repo_space *space, int status, const struct err *e
 		gc->cause = GC_CAUSE_KUBO_ENDED;
 }
 
-static void on_gc_done(void *arg, int status, const struct err *e)
+static void end_gc(struct tracker *tracker, int status, int64_t freed_bytes, const struct err *e)
 {
-	struct tracker *tracker = arg;
 	struct repo_space *space = &tracker->space;
 	const enum gc_outcome outcome = outcome_of(&space->gc, status);
 	struct err failed = { 0 };
@@ -331,6 +334,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	else if (status < 0 && e)
 		keep_error(space, status, e);
 	space->gc.call = NULL;
+	space->gc.freed_bytes = freed_bytes;
 	facts_set_collection(tracker, false);
 	pthread_mutex_unlock(&tracker->lock);
 	note_gc_end(tracker, outcome);
@@ -338,11 +342,42 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 		list_move_all(&space->gc.waiting, &space->gc.watches);
 		r = start_gc(tracker, RESTORATION_BEFORE_REQUESTED_GC, &failed);
 	}
-	end_watches(&ended, status, e);
+	end_watches(&ended, status, freed_bytes, e);
 	if (r < 0)
-		end_watches(&space->gc.watches, r, &failed);
+		end_watches(&space->gc.watches, r, -1, &failed);
 	runtime_publish_activity(tracker);
 	runtime_unref(tracker);
+}
+
+static void on_size_after(void *arg, int status, const struct kubo_repo *repo, const struct err *e)
+{
+	struct tracker *tracker = arg;
+	struct repo_gc *gc = &tracker->space.gc;
+	const struct err outcome = gc->outcome;
+	int64_t freed_bytes = -1;
+
+	gc->size_call = NULL;
+	/* Blocks that have arrived meanwhile can outweigh the removed ones. */
+	if (status == 0 && (int64_t)repo->repo_size > gc->size_before)
+		freed_bytes = 0;
+	else if (status == 0)
+		freed_bytes = gc->size_before - (int64_t)repo->repo_size;
+	end_gc(tracker, outcome.code, freed_bytes, outcome.code < 0 ? &outcome : NULL);
+}
+
+/* Only a collection that Kubo has answered to its end is measured. After any other, Kubo may still
+ * be deleting blocks, or may not answer. */
+static void on_gc_done(void *arg, int status, const struct err *e)
+{
+	struct tracker *tracker = arg;
+	struct repo_gc *gc = &tracker->space.gc;
+
+	gc->outcome = status < 0 && e ? *e : (struct err){ 0 };
+	gc->outcome.code = status;
+	if ((status < 0 && status != -EREMOTEIO) || gc->size_before < 0 || tracker->closing ||
+	    gc->cancellation == GC_IS_INTERRUPTED ||
+	    kubo_repo_stat(tracker->opt.kubo, on_size_after, tracker, &gc->size_call) < 0)
+		end_gc(tracker, status, -1, e);
 }
 
 static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
@@ -360,7 +395,8 @@ static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
 
 static void start_restoration(struct tracker *tracker);
 
-static void on_protected(struct tracker *tracker, int status, const struct err *e)
+/* Makes the last checks, and has Kubo collect. With a negative @status, it ends the collection. */
+static void collect(struct tracker *tracker, int status, const struct err *e)
 {
 	struct repo_gc *gc = &tracker->space.gc;
 	struct err why = *e;
@@ -389,7 +425,27 @@ static void on_protected(struct tracker *tracker, int status, const struct err *
 		err_sys(&why, status, "starting garbage collection");
 	}
 	repo_space_note_unpinned(tracker); /* The garbage is still there. */
-	on_gc_done(tracker, status, &why);
+	end_gc(tracker, status, -1, &why);
+}
+
+/* The collection does not depend on the size, so it also follows a failure. */
+static void on_size_before(void *arg, int status, const struct kubo_repo *repo, const struct err *e)
+{
+	struct tracker *tracker = arg;
+
+	tracker->space.gc.size_call = NULL;
+	tracker->space.gc.size_before = status == 0 ? (int64_t)repo->repo_size : -1;
+	collect(tracker, 0, &(struct err){ 0 });
+}
+
+static void on_protected(struct tracker *tracker, int status, const struct err *e)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	gc->size_before = -1;
+	if (status < 0 || tracker->closing || gc->cancellation != GC_NOT_CANCELLED ||
+	    kubo_repo_stat(tracker->opt.kubo, on_size_before, tracker, &gc->size_call) < 0)
+		collect(tracker, status, e);
 }
 
 static void on_framed(struct tracker *tracker, int status, const struct err *e)
@@ -476,6 +532,18 @@ int tracker_admit_gc(struct tracker *tracker, struct err *e)
 		return check_gc_is_safe(tracker, e);
 	tracker->space.gc.is_early = false;
 	return err_set(e, -EBUSY, "Kubo is already collecting garbage");
+}
+
+int tracker_check_gc_is_harmless(struct tracker *tracker, struct err *e)
+{
+	if (tracker_collections_wait(tracker))
+		return err_set(e, -EBUSY,
+			       "Kubo has lost pins, whose content a collection would delete");
+	if (tracker_holes_delay_gc(tracker) && !has_run_out(tracker))
+		return err_set(
+		    e, -EBUSY,
+		    "a block is missing, and a collection would delete the content below it");
+	return 0;
 }
 
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)

@@ -37,9 +37,11 @@ enum gc_cause {
 /* The garbage collections that the tracker starts in Kubo. */
 struct repo_gc {
 	/* While tracker_facts.runs_collection is set, the @restoration runs, or the @call that
-	 * follows it. */
+	 * follows it, or a @size_call before or after that @call. */
 	struct restoration restoration;
-	struct kubo_call *call;
+	struct kubo_call *call, *size_call;
+	int64_t size_before; /* The size of the repository before the @call, or -1 if unknown. */
+	struct err outcome;  /* The result of the @call, while the @size_call after it runs. */
 	enum restoration_occasion occasion;
 	enum partial_pin_urgency urgency;
 	bool is_early; /* see room.h */
@@ -62,8 +64,10 @@ struct repo_gc {
 	 * will observe the next one. */
 	struct list watches, waiting;
 	/* The result of the last collection, protected by tracker.lock: the removed blocks as a
-	 * JSON array without its brackets, and the error if the collection failed. */
+	 * JSON array without its brackets, by how much the repository has shrunk (-1 if that is
+	 * unknown), and the error if the collection failed. */
 	struct buf keys;
+	int64_t freed_bytes;
 	struct err error;
 	/* The next four fields are for health/problems, and are protected by tracker.lock too. */
 	struct err failure; /* Why the last collection has failed, or has removed nothing. */

@@ -210,13 +210,16 @@ static int write_gc_outcome(const struct tracker *tracker, struct buf *out)
 		return r;
 	if (tracker->facts.runs_collection)
 		return buf_str(out, "],\"running\":true");
-	if (!gc->error.code)
-		return buf_str(out, "]");
-	r = buf_str(out, "],");
+	r = gc->freed_bytes < 0
+		? buf_str(out, "]")
+		: buf_printf(out, "],\"freed_bytes\":%lld", (long long)gc->freed_bytes);
+	if (r < 0 || !gc->error.code)
+		return r;
+	r = buf_str(out, ",");
 	return r < 0 ? r : json_write_member(out, "error", gc->error.msg, strlen(gc->error.msg));
 }
 
-/* The result has the form of the reference's "ipfs gc". */
+/* The result has the form of the reference's "ipfs gc", with further keys. */
 int tracker_gc_result(struct tracker *tracker, struct buf *out)
 {
 	char self[PEERID_TEXT_MAX];

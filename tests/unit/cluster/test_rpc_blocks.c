@@ -164,6 +164,7 @@ TEST_WITH(the_end_of_a_stream_is_work_of_kubo, fix_setup, fix_teardown)
 	fix_until(f, kubo_fake_open(f->kubo) == 0);
 	assert_int_equal(before + 2, kubo_fake_calls(f->kubo, KUBO_FAKE_STAT));
 	assert_int_equal(0, tracker_gc(f->cluster->tracker, NULL, NULL));
-	fix_until(f, kubo_fake_calls(f->kubo, KUBO_FAKE_STAT) == before + 3);
+	/* The collection itself measures the repository twice. */
+	fix_until(f, kubo_fake_calls(f->kubo, KUBO_FAKE_STAT) == before + 5);
 	fix_until(f, kubo_fake_open(f->kubo) == 0);
 }

@@ -615,9 +615,45 @@ TEST_WITH(garbage_collection_tells_what_went, fix_setup, fix_teardown)
 	assert_gc_result_ends(f, "],\"running\":true}}}\n");
 	fix_settle(f, 0);
 	assert_gc_result_ends(f, "\"keys\":[{\"key\":\"bafkgone\"},"
-				 "{\"error\":\"one \\\"bad\\\" block\"}]}}}\n");
+				 "{\"error\":\"one \\\"bad\\\" block\"}],\"freed_bytes\":0}}}\n");
 	kubo_fake_fail(f->kubo, KUBO_FAKE_GC, -EREMOTEIO, "no repo");
 	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	fix_settle(f, 0);
-	assert_gc_result_ends(f, "\"keys\":[],\"error\":\"no repo\"}}}\n");
+	assert_gc_result_ends(f, "\"keys\":[],\"freed_bytes\":0,\"error\":\"no repo\"}}}\n");
+}
+
+/* Runs a collection, during which the repository changes its size from @before to @after. */
+static void collect_between(struct fix *f, uint64_t before, uint64_t after)
+{
+	const unsigned n_calls = kubo_fake_calls(f->kubo, KUBO_FAKE_GC);
+
+	kubo_fake_size(f->kubo, before, KUBO_NO_LIMIT);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, true);
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
+	fix_settle(f, 1);
+	assert_int_equal(n_calls + 1, kubo_fake_calls(f->kubo, KUBO_FAKE_GC));
+	kubo_fake_size(f->kubo, after, KUBO_NO_LIMIT);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_STAT, true);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, false);
+	fix_settle(f, 1);
+	assert_gc_result_ends(f, "],\"running\":true}}}\n");
+	kubo_fake_hold(f->kubo, KUBO_FAKE_STAT, false);
+	fix_settle(f, 0);
+}
+
+TEST_WITH(each_collection_reports_the_bytes_that_it_has_freed, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	collect_between(f, 9000, 2000);
+	assert_gc_result_ends(f, "],\"freed_bytes\":7000}}}\n");
+	collect_between(f, 5000, 4999);
+	assert_gc_result_ends(f, "],\"freed_bytes\":1}}}\n");
+	collect_between(f, 5000, 6000);
+	assert_gc_result_ends(f, "],\"freed_bytes\":0}}}\n");
+	kubo_fake_fail(f->kubo, KUBO_FAKE_STAT, -EREMOTEIO, "no size");
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
+	fix_settle(f, 0);
+	assert_gc_result_ends(f, "block\"}]}}}\n");
 }
