@@ -252,6 +252,9 @@ int client_sync(struct client *client);
  * that takes longer than @wait_ms. */
 int client_store(struct client *client, const char *name, int64_t wait_ms);
 
+/* Does what content_free_versions does for the top-level @name, and gets the freed bytes. */
+int client_free_versions(struct client *client, const char *name, uint64_t *ret_bytes);
+
 /* An upload of one file. The file has no name until it is complete, so no folder and no version
  * has a part of it. The caller sets the first three fields, zeroes the others, and
  * keeps @folder and @name valid until client_upload_end. */

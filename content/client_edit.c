@@ -387,6 +387,25 @@ int client_store(struct client *client, const char *name, int64_t wait_ms)
 	return run_change(client, &call);
 }
 
+static int free_versions(struct content_task *task, void *order)
+{
+	return content_free_versions(task, order);
+}
+
+int client_free_versions(struct client *client, const char *name, uint64_t *ret_bytes)
+{
+	struct buf names = BUF_INIT(0);
+	struct free_order order = { .names = &names, .caller = client->caller };
+	struct client_call call = { .task.name = name, .work = free_versions, .arg = &order };
+	int r = buf_append(&names, name, strlen(name) + 1);
+
+	r = r < 0 ? client_refuse(client, r, name) : run_change(client, &call);
+	buf_deinit(&names);
+	if (r == 0)
+		*ret_bytes = order.freed_bytes;
+	return r;
+}
+
 /* ---- uploads ---- */
 
 struct create_args {

@@ -272,6 +272,7 @@ void content_free(struct content *content)
 		return;
 	if (content->data_folder)
 		unstored_end(content);
+	freeing_deinit(content);
 	free_parts(content);
 }
 

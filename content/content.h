@@ -37,6 +37,7 @@
 
 struct content;
 struct content_task;
+struct earlier_versions;
 struct lease_notice;
 
 #define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
@@ -58,6 +59,11 @@ struct content_cluster {
 	/* Ends the closed records of @folder, a name as name_folder escapes it. With a @cid, only
 	 * those of that version end. Returns 0 or -errno. */
 	int (*end_records)(void *arg, const char *folder, const struct cid *cid, struct err *e);
+	/* Does what @unpin and @end_records do for all @versions of @folder, and waits until Kubo
+	 * has collected their garbage. Returns 0, -EBUSY if a version stays, or another -errno. */
+	int (*free_versions)(void *arg, const char *folder, const struct earlier_versions *versions,
+			     const struct change_caller *caller, uint64_t *ret_bytes,
+			     struct err *e);
 	/*
 	 * Checks once whether the version @cid is safe; the publishers poll this callback. Returns
 	 * 1 if any of the following is true, and otherwise 0 or -errno:

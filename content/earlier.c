@@ -1,6 +1,7 @@
 #include "content/earlier.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,6 +77,27 @@ static int await_changes(struct content_task *task, const char *name,
 	return 0;
 }
 
+struct awaited_name {
+	struct content_task *task;
+	const char *name;
+};
+
+static int await_changes_of_each(void *arg, const char *time, const struct named_pin *version)
+{
+	const struct awaited_name *awaited = arg;
+
+	return await_changes(awaited->task, awaited->name, version);
+}
+
+int earlier_await_all(struct content_task *task, const char *name)
+{
+	char folder[NAME_MAX + sizeof(NAME_VERSIONS)];
+
+	snprintf(folder, sizeof(folder), "%s" NAME_VERSIONS, name);
+	return name_versions(task->content, folder, await_changes_of_each,
+			     &(struct awaited_name){ task, name });
+}
+
 /* The removal of one earlier version, or of all records of a name. Its task owns it. */
 struct unpin {
 	struct cid cid; /* undefined: all records of the name */
@@ -108,7 +130,7 @@ static void run_unpin_thread(void *arg)
 static int start_unpin(struct content_task *task, const struct node *versions,
 		       const struct cid *cid)
 {
-	char shown[NAME_MAX + 1], name[NAME_MAX + 1];
+	char shown[NAME_MAX + 1];
 	struct unpin *unpin;
 	int r = task_may_wait(task);
 
@@ -121,7 +143,7 @@ static int start_unpin(struct content_task *task, const struct node *versions,
 	if (cid)
 		cid_copy(&unpin->cid, cid);
 	name_of_versions(versions->name, shown);
-	name_folder(name, name_of_shown(shown, name), unpin->folder);
+	name_folder_of_shown(shown, unpin->folder);
 	unpin->ends_records = !task->caller.client;
 	task_identify_caller(task, &unpin->caller);
 	r = thread_start(task->content, run_unpin_thread, task);

@@ -42,6 +42,10 @@ int earlier_refuse(struct content_task *task);
  * -errno. */
 int earlier_await_removal(struct content_task *task, const char *folder);
 
+/* Waits as earlier_remove does, for all earlier versions of the top-level @name. Returns 0,
+ * CONTENT_WAIT or -errno. */
+int earlier_await_all(struct content_task *task, const char *name);
+
 /*
  * Unpins the earlier version task->name in @folder. @is_rmdir is true for rmdir(2), and false for
  * unlink(2). First waits until the cluster has stored all local changes that may refer to blocks of

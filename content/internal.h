@@ -11,6 +11,7 @@
 #include "content/content.h"
 #include "content/durable.h"
 #include "content/early.h"
+#include "content/freeing.h"
 #include "content/guess.h"
 #include "content/leases.h"
 #include "content/names.h"
@@ -95,6 +96,7 @@ struct content {
 	struct segments segments;
 	struct durable log;
 	struct early early;
+	struct freeing freeing;
 	struct publisher publishers[PUBLISHERS];
 	int64_t publish_at_ms; /* monotonic time at which the next version is due */
 

@@ -12,7 +12,7 @@ content_lib = static_library('content',
   # Storing changes on the disk and in the cluster
   'early.c', 'publish.c', 'merger.c', 'log_thread.c', 'convert.c', 'startup.c', 'unstored.c', 'joining.c',
   # The operations of operations.h, and the callbacks of the overlay
-  'sync.c', 'earlier.c', 'base.c', 'tree.c', 'edit.c',
+  'sync.c', 'earlier.c', 'freeing.c', 'base.c', 'tree.c', 'edit.c',
   # Start and stop
   'content.c',
   # Access for other front ends than the kernel

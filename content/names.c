@@ -129,6 +129,13 @@ static int list_earlier(const struct store_txn *txn, const char *folder, struct 
 	return r;
 }
 
+void name_folder_of_shown(const char *shown, char ret[NAME_FOLDER_MAX + 1])
+{
+	char name[NAME_MAX + 1];
+
+	name_folder(name, name_of_shown(shown, name), ret);
+}
+
 char *name_add_suffix(char *name, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];

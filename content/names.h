@@ -23,6 +23,7 @@
 #pragma once
 
 #include "content/content.h"
+#include "types/name.h"
 #include "types/status.h"
 
 /* The suffix of the folder that shows the earlier versions of a name. By itself, it is the name
@@ -132,6 +133,9 @@ int name_versions(struct content *content, const char *folder, name_each each, v
 bool name_has_versions(struct content *content, const char *folder);
 
 /* ---- parsing ---- */
+
+/* Converts the top-level name @shown to the form in which the store has it (name_folder). */
+void name_folder_of_shown(const char *shown, char ret[NAME_FOLDER_MAX + 1]);
 
 /* Appends "~" and the end of @cid to @name, which must have room for 9 more bytes. Returns @name.
  */

@@ -83,6 +83,35 @@ void open_holds_release(struct content *content, struct node *node)
 	release_chain(content, &node->hold);
 }
 
+/* Unlike node_top, it also passes through removed nodes. */
+static bool was_below(const struct nodes *nodes, const struct node *node, const char *name)
+{
+	char plain[NAME_MAX + 1];
+
+	while (node && node->parent != CONTENT_ROOT) {
+		const struct node *parent = node_find(nodes, node->parent);
+
+		if (parent && parent->role == NODE_PAST_STATE)
+			break;
+		node = parent;
+	}
+	if (node && node->role == NODE_VERSIONS)
+		return name_of_versions(node->name, plain) && strcmp(plain, name) == 0;
+	return node && strcmp(node->name, name) == 0;
+}
+
+const char *open_holds_find(struct content *content, const char *name)
+{
+	list_each_entry (const struct content_open, open, &content->open, link) {
+		const struct node *node = open->file.node;
+
+		if (node && node->hold && node->hold->state != HOLD_FAILED &&
+		    was_below(&content->overlay.nodes, node, name))
+			return node->name;
+	}
+	return NULL;
+}
+
 /* ---- calls to Kubo: the content thread ---- */
 
 /* Any thread may call it, with or without the lock. */

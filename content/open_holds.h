@@ -45,3 +45,7 @@ void open_holds_init(struct content *content);
 
 /* Releases the holds of @node, whose last open file is being closed. */
 void open_holds_release(struct content *content, struct node *node);
+
+/* Returns the name of an open file that has a hold, and was opened at or below the top-level @name
+ * or in its earlier versions. Returns NULL if there is none. */
+const char *open_holds_find(struct content *content, const char *name);

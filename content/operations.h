@@ -205,6 +205,28 @@ enum content_removal {
 /* Removes the task's entry. In a folder NAME~versions, this unpins an earlier version. */
 int content_remove(struct content_task *task, enum content_removal kind);
 
+/* The arguments and the result of content_free_versions. The caller sets the first two fields, and
+ * zeroes the others. */
+struct free_order {
+	/* Zero-terminated top-level names, at least one. The first one that is known here counts.
+	 */
+	const struct buf *names;
+	struct change_caller caller; /* the user, for the audit log */
+	uint64_t freed_bytes;        /* Result: by how much Kubo's repository has shrunk. */
+
+	/* ---- private to content/ ---- */
+
+	const char *name; /* the chosen one of @names */
+	struct err unstored, result;
+	bool has_ended; /* @result is valid. */
+};
+
+/* Stores the changes of a top-level name, gives up its earlier versions and this peer's records of
+ * them, and waits until Kubo has freed their space. The front end must have checked that the user
+ * owns this peer. Fails with -ENOENT if there is nothing to give up, and -EBUSY if content stays.
+ */
+int content_free_versions(struct content_task *task, struct free_order *order);
+
 /* Moves the task's entry to @to_name in the folder @to_folder, with the @flags of renameat2(2). */
 int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
 		   unsigned flags);

@@ -116,6 +116,11 @@ int blocking_result(struct blocking_answer *answer, struct cluster_replies **ret
 	return answer->status;
 }
 
+const struct cluster_request *blocking_request_of(const struct blocking_answer *answer)
+{
+	return answer->rq;
+}
+
 int blocking_request(struct folders *folders, struct cluster_request *rq, struct err *e)
 {
 	struct blocking_answer *answer;

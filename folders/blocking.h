@@ -49,5 +49,8 @@ bool blocking_wait(struct folders *folders, struct blocking_answer *answer, int6
  * shutdown has ended the wait. If @ret is not NULL, it receives the replies to a query. */
 int blocking_result(struct blocking_answer *answer, struct cluster_replies **ret, struct err *e);
 
+/* Returns the request of @answer with its results, after blocking_result has returned 0. */
+const struct cluster_request *blocking_request_of(const struct blocking_answer *answer);
+
 /* Releases @answer. A request that has not ended yet continues. Any thread may call it. */
 void blocking_release(struct blocking_answer *answer);

@@ -14,16 +14,17 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/safety/complete.h"
 #include "folders/blocking.h"
+#include "folders/copies/free_space.h"
 #include "folders/copies/holder_space.h"
 #include "folders/internal.h"
 #include "folders/joining/newcomer_steps.h"
 #include "folders/merging/splits.h"
 #include "folders/safe.h"
 #include "folders/versions/new_version.h"
+#include "folders/versions/removal.h"
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
-#include "store/versions/records.h"
 #include "tracker/scrub.h"
 #include "tracker/space.h"
 #include "tracker/tracker.h"
@@ -35,19 +36,25 @@
 _Static_assert(SAFE_IF_INTACT == VERSION_SAFE_IF_INTACT, "the result is passed on");
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
+static struct cluster_who who_of(const struct change_caller *caller)
+{
+	struct cluster_who who = { .uid = caller->uid,
+				   .pid = caller->pid,
+				   .n_other_uids = caller->n_other_uids };
+
+	snprintf(who.program, sizeof(who.program), "%s", caller->program);
+	snprintf(who.address, sizeof(who.address), "%s", caller->address);
+	snprintf(who.user, sizeof(who.user), "%s", caller->user);
+	memcpy(who.other_uids, caller->other_uids, sizeof(who.other_uids));
+	return who;
+}
+
 /* Runs the change @rq with blocking_request, and attributes it to @caller in the audit log. */
 static int run_change(struct folders *folders, struct cluster_request *rq,
 		      const struct change_caller *caller, struct err *e)
 {
-	if (rq) {
-		rq->who = (struct cluster_who){ .uid = caller->uid,
-						.pid = caller->pid,
-						.n_other_uids = caller->n_other_uids };
-		snprintf(rq->who.program, sizeof(rq->who.program), "%s", caller->program);
-		snprintf(rq->who.address, sizeof(rq->who.address), "%s", caller->address);
-		snprintf(rq->who.user, sizeof(rq->who.user), "%s", caller->user);
-		memcpy(rq->who.other_uids, caller->other_uids, sizeof(rq->who.other_uids));
-	}
+	if (rq)
+		rq->who = who_of(caller);
 	return blocking_request(folders, rq, e);
 }
 
@@ -142,37 +149,22 @@ static enum block_fate ask_for_block(void *arg, const char *name, const struct c
 static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
 		 struct err *e)
 {
-	return run_change(arg, versions_removal_new(cid), caller, e);
-}
+	const struct cluster_who who = who_of(caller);
 
-struct record_ending {
-	struct store *store;
-	struct record_choice choice;
-};
-
-/* Runs on the writer's thread. */
-static int end_chosen_records(void *arg)
-{
-	const struct record_ending *ending = arg;
-	struct store_txn *txn;
-	int r = store_write(ending->store, &txn);
-
-	if (r < 0)
-		return r;
-	r = records_end_chosen(txn, &ending->choice);
-	if (r > 0)
-		return store_commit(txn);
-	store_abort(txn);
-	return r;
+	return removal_unpin(arg, cid, 1, &who, e);
 }
 
 static int end_records(void *arg, const char *folder, const struct cid *cid, struct err *e)
 {
-	struct record_ending ending = { ((struct folders *)arg)->cluster->opt.store,
-					{ .folder = folder, .cid = cid } };
-	const int r = store_run(ending.store, end_chosen_records, &ending);
+	return removal_end_records(arg, folder, cid, e);
+}
 
-	return r < 0 ? err_sys(e, r, "cannot remove the records of the earlier versions") : 0;
+static int free_versions(void *arg, const char *folder, const struct earlier_versions *versions,
+			 const struct change_caller *caller, uint64_t *ret_bytes, struct err *e)
+{
+	const struct cluster_who who = who_of(caller);
+
+	return free_space_of(arg, folder, versions, &who, ret_bytes, e);
 }
 
 /* ---- callbacks that do not block ---- */
@@ -396,6 +388,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 	return (struct content_cluster){ .pin = pin,
 					 .unpin = unpin,
 					 .end_records = end_records,
+					 .free_versions = free_versions,
 					 .is_safe = is_safe,
 					 .ask_for_block = ask_for_block,
 					 .may_change = may_change,

@@ -15,7 +15,9 @@ folders_lib = static_library('folders',
   # Imports
   'import/restore.c', 'import/stamped_set.c', 'import/rollbacks.c', 'import/import_folders.c',
   # Storing edits and merges
-  'versions/new_version.c', 'blocking.c', 'safe.c', 'merging/salvage_search.c', 'merging/mergers.c', 'callbacks.c',
+  'versions/new_version.c', 'blocking.c', 'safe.c', 'merging/salvage_search.c', 'merging/mergers.c',
+  # Giving up earlier versions, and the callbacks of content/
+  'versions/removal.c', 'copies/free_space.c', 'callbacks.c',
   # Start and stop, and the hooks
   'folders.c',
   dependencies: [cluster_dep, content_dep, jansson, threads], include_directories: root_inc)

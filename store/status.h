@@ -206,5 +206,9 @@ int unpin_put(struct store_txn *txn, const struct unpin_row *row);
 /* Deletes the entry @sequence from the unpin queue, if it exists. Returns 0 or -errno. */
 int unpin_del(struct store_txn *txn, uint64_t sequence);
 
+/* Returns whether one of the first entries of the unpin queue waits for its first attempt. The
+ * temporary pins of uploads do not count. */
+bool unpin_has_untried(const struct store_txn *txn);
+
 /* Sets *ret to the length of the unpin queue. Returns 0 or -errno. */
 int unpin_count(const struct store_txn *txn, uint64_t *ret);

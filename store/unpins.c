@@ -13,6 +13,7 @@
 
 #define INDEXED_AT_ONCE 4096 /* rows per transaction */
 #define LOOKED_AT 1024       /* rows that are searched without an index */
+#define UNTRIED_SEARCHED 256
 
 /* Precedes the CID and the error text. */
 struct unpin_head {
@@ -47,6 +48,16 @@ int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *re
 	int r = table_after(txn, txn->store->unpins, &after, &val);
 
 	return r < 0 ? r : unpin_parse(after, &val, ret);
+}
+
+bool unpin_has_untried(const struct store_txn *txn)
+{
+	struct unpin_row row = { .sequence = 0 };
+
+	for (int i = 0; i < UNTRIED_SEARCHED && unpin_next(txn, row.sequence, &row) == 0; i++)
+		if (!unpin_is_temporary(&row) && row.attempts == 0)
+			return true;
+	return false;
 }
 
 static int unpin_write(struct store_txn *txn, uint64_t sequence, const struct unpin_head *head,

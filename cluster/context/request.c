@@ -185,6 +185,7 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_IMPORT:
 	case CLUSTER_ALLOW:
 	case CLUSTER_GC:
+	case CLUSTER_COLLECT:
 	case CLUSTER_SCRUB:
 	case CLUSTER_COUNT_SPACE:
 	case CLUSTER_REPIN:

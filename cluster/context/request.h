@@ -171,6 +171,7 @@ struct cluster_request {
 		struct clean_result clean;
 		struct backup_args backup;
 		struct allow_args allow;
+		struct collect_result collect;
 		struct scrub_args scrub;
 		struct peer_add_args peer_add;
 		struct peer_remove_args peer_remove;

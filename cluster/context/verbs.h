@@ -37,6 +37,9 @@ enum cluster_verb {
 	 * first ends the records of removed versions (pins/gc.h). So only the mount may ask for
 	 * it. */
 	CLUSTER_GC,
+	/* Runs a garbage collection in the Kubo of this peer to its end. It ends no record, and
+	 * deletes no more than an automatic collection would. */
+	CLUSTER_COLLECT,
 	/* Starts a scrub of this peer's copies, in place of a running one, and does not wait for
 	 * its end. */
 	CLUSTER_SCRUB,
@@ -122,6 +125,11 @@ struct backup_args {
 struct allow_args {
 	uint64_t removals; /* The number of pins that may be removed in the next ten minutes. */
 	struct backup_args backup; /* Private: the backup that is written first. */
+};
+
+/* The result of CLUSTER_COLLECT. */
+struct collect_result {
+	uint64_t freed_bytes; /* by how much Kubo's repository has shrunk */
 };
 
 /* The arguments of CLUSTER_SCRUB. */

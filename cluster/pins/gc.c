@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/context/context.h"
 #include "cluster/context/log_events.h"
@@ -194,4 +195,65 @@ void gc_end_records(struct cluster_request *rq, void (*collect)(struct cluster_r
 		free_records(rq, collect);
 	else
 		collect(rq);
+}
+
+/* ---- collecting without ending records ---- */
+
+struct awaited_gc {
+	struct tracker_gc_watch watch;
+	struct cluster_request *rq;
+	struct err failure; /* the first error that Kubo has reported */
+};
+
+static void refuse_collection(struct cluster_request *rq, const struct err *reason)
+{
+	request_end(rq, err_set(&rq->error, -EBUSY,
+				"the garbage collection has failed: %.350s; see health/problems, "
+				"and then repeat the command",
+				reason->msg));
+}
+
+static void note_failure(struct tracker_gc_watch *watch, const char *key, const char *error)
+{
+	struct awaited_gc *awaited = container_of(watch, struct awaited_gc, watch);
+
+	if (error && awaited->failure.code == 0)
+		err_set(&awaited->failure, -EREMOTEIO, "%s", error);
+}
+
+static void on_collected(struct tracker_gc_watch *watch, int status, const struct err *e)
+{
+	struct awaited_gc *awaited = container_of(watch, struct awaited_gc, watch);
+	struct cluster_request *rq = awaited->rq;
+	struct err failure = awaited->failure;
+
+	if (failure.code == 0 && status < 0)
+		err_set(&failure, status, "%s", e ? e->msg : strerror(-status));
+	else if (failure.code == 0 && watch->freed_bytes < 0)
+		err_set(&failure, -EIO, "Kubo has not reported the size of its repository");
+	else if (failure.code == 0)
+		rq->collect.freed_bytes = (uint64_t)watch->freed_bytes;
+	free(awaited);
+	if (failure.code < 0)
+		refuse_collection(rq, &failure);
+	else
+		request_end(rq, 0);
+}
+
+void gc_collect_start(struct cluster_request *rq)
+{
+	struct tracker *tracker = rq->cluster->tracker;
+	struct awaited_gc *awaited = malloc(sizeof(*awaited));
+	struct err reason = { 0 };
+
+	if (!awaited) {
+		request_end(rq, -ENOMEM);
+		return;
+	}
+	*awaited = (struct awaited_gc){ { .each = note_failure, .done = on_collected }, rq };
+	if (tracker_check_gc_is_harmless(tracker, &reason) == 0 &&
+	    tracker_gc(tracker, &awaited->watch, &reason) == 0)
+		return;
+	free(awaited);
+	refuse_collection(rq, &reason);
 }

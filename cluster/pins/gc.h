@@ -23,5 +23,8 @@ void gc_tick(struct cluster *cluster);
 /* Starts CLUSTER_GC. */
 void gc_start(struct cluster_request *rq);
 
+/* Starts CLUSTER_COLLECT. The peer must have a tracker. */
+void gc_collect_start(struct cluster_request *rq);
+
 /* Ends the records as CLUSTER_GC does, and then continues @rq with @collect. */
 void gc_end_records(struct cluster_request *rq, void (*collect)(struct cluster_request *rq));

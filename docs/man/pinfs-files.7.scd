@@ -585,6 +585,9 @@ early:
 
 - *rm -r* of a version in _NAME~versions/_, or of that whole folder, ends the
   records of these versions.
+- A write to _ipfs/free_ ends the records of one name, except that of its
+  present version. So does *POST /web/free*, which only the owner of the peer
+  can send, on this machine.
 - A write to _ipfs/gc_ ends those of all versions that the pinset no longer
   allocates to this peer. So does *POST /ipfs/gc*, if the owner of the peer
   sends it on this machine.
@@ -676,6 +679,37 @@ The space becomes free on each peer when its records have ended and its Kubo has
 collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of
 the removal. It deletes all removed versions there for good, also those of other
 folders.
+
+## Freeing the space of one name
+
+```
+$ rm -r files/films; echo films > ipfs/free
+```
+
+Only the owner of the peer and root can write to _ipfs/free_. The write takes
+these steps, and returns when the space is free:
+
+. It stores the pending changes of the name.
+. It removes the earlier versions of the name from the pinset, on all peers, as
+  *rm -r* of _NAME~versions/_ does.
+. It ends this peer's records of these versions, and of those that have left the
+  pinset before.
+. It waits for a garbage collection, which ends no other record.
+
+The versions are then gone from this machine for good, and so is a removed name.
+Other holders keep their records until these expire, or until their owners write
+the name there. *freed_bytes* in _ipfs/gc.result_ has the result.
+
+The collection can take hours. Ctrl-C ends only the waiting, once the second
+step has begun. The write fails with ENOENT if this peer has no earlier version
+and no record of the name. It fails with EBUSY if content stays, and _why_ says
+what to do. These are the usual causes:
+
+- A version may be the last whole copy of files that still exist, because the
+  present version is not complete yet.
+- The pending changes cannot be stored.
+- A program has a removed file of the name open.
+- Kubo does not run, or cannot collect garbage without deleting other content.
 
 # RIGHTS
 

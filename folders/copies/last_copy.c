@@ -71,6 +71,7 @@ struct last_copy {
 	struct problems found, reported;
 	size_t n_unnamed; /* the kept versions for which @found has no room */
 	struct refusal refusals[REPORTED_MAX];
+	char urged[NAME_FOLDER_MAX + 1]; /* see last_copy_urge; folders.lock protects it */
 };
 
 /* Caches the history of the last name, because consecutive notes often have the same name. */
@@ -364,6 +365,26 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	history_deinit(&reading.history);
 }
 
+void last_copy_urge(struct folders *folders, const char *folder)
+{
+	pthread_mutex_lock(&folders->lock);
+	snprintf(folders->last_copy->urged, sizeof(folders->last_copy->urged), "%s", folder);
+	pthread_mutex_unlock(&folders->lock);
+}
+
+/* Removes the endings for which no user waits. */
+static void spare_all_but_urged(struct last_copy *last_copy)
+{
+	size_t kept = 0;
+
+	pthread_mutex_lock(&last_copy->folders->lock);
+	for (size_t i = 0; i < last_copy->n; i++)
+		if (strcmp(last_copy->endings[i].note.folder, last_copy->urged) == 0)
+			last_copy->endings[kept++] = last_copy->endings[i];
+	pthread_mutex_unlock(&last_copy->folders->lock);
+	last_copy->n = kept;
+}
+
 void last_copy_tick(struct folders *folders)
 {
 	struct cluster *cluster = folders->cluster;
@@ -383,9 +404,11 @@ void last_copy_tick(struct folders *folders)
 	if (last_copy->keeps_some)
 		sweep_ask_about_moves(folders);
 	/* If this peer is behind, a change that it has not received yet may restore the name. */
-	if (last_copy->n > 0 &&
-	    cluster_is_behind(cluster, clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS))
+	if (last_copy->n > 0 && cluster_is_behind(cluster, false))
 		last_copy->n = 0;
+	if (last_copy->n > 0 && clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS &&
+	    cluster_is_behind(cluster, true))
+		spare_all_but_urged(last_copy);
 	if (last_copy->n > 0)
 		spare_bases(last_copy);
 	if (last_copy->n == 0) {

@@ -23,6 +23,11 @@ void last_copy_free(struct folders *folders);
  * Called each second, and after a pin was removed. */
 void last_copy_tick(struct folders *folders);
 
+/* Says that a user waits for the last versions of @folder to end, or with "" that none does. They
+ * then do not wait for the first news of the other members after a start. Any thread may call it.
+ */
+void last_copy_urge(struct folders *folders, const char *folder);
+
 /* Reports the last versions that stay because a later one has lasting holes. Any thread may call
  * it. */
 void last_copy_problems(struct folders *folders, struct problems *problems);

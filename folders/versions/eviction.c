@@ -15,7 +15,6 @@
 /* A peer without a confirmed clock evicts versions by unpinning them at once. So it first waits
  * this long for the pings of other members, for example after its start. */
 #define UNCONFIRMED_MS 60000
-#define UNPINS_SEARCHED 256
 
 void eviction_init(struct eviction *eviction, struct folders *folders)
 {
@@ -108,15 +107,12 @@ static bool awaits_collection(struct eviction *eviction, bool has_brief,
 /* Returns whether unpins wait for their turn, or for the pins of other members. */
 static bool has_pending_unpins(struct cluster *cluster)
 {
-	struct unpin_row row = { .sequence = 0 };
 	struct store_txn *txn;
-	bool is_pending = false;
+	bool is_pending;
 
 	if (cluster_is_behind(cluster, false) || store_read(cluster->opt.store, &txn) < 0)
 		return true;
-	for (int i = 0;
-	     !is_pending && i < UNPINS_SEARCHED && unpin_next(txn, row.sequence, &row) == 0; i++)
-		is_pending = !unpin_is_temporary(&row) && row.attempts == 0;
+	is_pending = unpin_has_untried(txn);
 	store_read_end(txn);
 	return is_pending;
 }

@@ -37,44 +37,57 @@ bool versions_are_stamped(struct folders *folders)
 	return folders->merge && seen_had_member(folders->cluster);
 }
 
-/* ---- removing an earlier version ---- */
+/* ---- removing earlier versions ---- */
 
 struct removal {
 	struct change_plan plan;
-	struct cid cid;
+	struct cid cids[]; /* as many as plan.items_max */
 };
 
-static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
-			const struct store_txn *txn, struct err *e)
+static int add_removal(struct cluster_request *rq, const struct store_txn *txn,
+		       const struct cid *cid, struct err *e)
 {
-	const struct removal *removal = container_of(plan, struct removal, plan);
 	struct found version;
 	int r;
 
 	found_init(&version);
-	r = found_read(txn, &removal->cid, &version, e);
+	r = found_read(txn, cid, &version, e);
 	if (r == 0 && found_exists(&version) && !version_is_earlier(&version.info))
 		r = err_set(e, -EBUSY, "this version has been brought back meanwhile");
 	if (r == 0 && found_exists(&version)) {
-		rq->items[0].unpin = true;
+		struct cluster_item *item = &rq->items[rq->n_items++];
+
+		item->unpin = true;
 		/* The mass-removal limit does not apply to the versions that files/ has made,
 		 * because a folder has more than a hundred of them after a week. */
-		rq->items[0].unlimited = version_is_made(&version.info) ||
-					 (!version.info.has_own_keys && version.info.dated > 0);
-		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
+		item->unlimited = version_is_made(&version.info) ||
+				  (!version.info.has_own_keys && version.info.dated > 0);
+		cid_copy(&item->pin.cid, cid);
 	}
 	found_deinit(&version);
 	return r;
 }
 
-struct cluster_request *versions_removal_new(const struct cid *cid)
+static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
 {
-	struct removal *removal = calloc(1, sizeof(*removal));
+	const struct removal *removal = container_of(plan, struct removal, plan);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < plan->items_max; i++)
+		r = add_removal(rq, txn, &removal->cids[i], e);
+	return r;
+}
+
+struct cluster_request *versions_removal_new(const struct cid *cids, size_t n)
+{
+	struct removal *removal = calloc(1, sizeof(*removal) + n * sizeof(*cids));
 
 	if (!removal)
 		return NULL;
-	removal->plan = (struct change_plan){ .items_max = 1, .fill = removal_fill };
-	cid_copy(&removal->cid, cid);
+	removal->plan = (struct change_plan){ .items_max = n, .fill = removal_fill };
+	for (size_t i = 0; i < n; i++)
+		cid_copy(&removal->cids[i], &cids[i]);
 	return cluster_change_planned(&removal->plan);
 }
 

@@ -14,9 +14,9 @@
 
 struct folders;
 
-/* Returns a new request that unpins the earlier version @cid, or NULL if out of memory. The request
- * fails with -EBUSY if @cid is a present version. */
-struct cluster_request *versions_removal_new(const struct cid *cid);
+/* Returns a new request that unpins the @n earlier versions @cids, or NULL if out of memory. The
+ * request fails with -EBUSY if one of them is a present version. */
+struct cluster_request *versions_removal_new(const struct cid *cids, size_t n);
 
 /* The hook retain_start (cluster/context/hooks.h): allocates the state for versions_retain_pin,
  * which the caller frees with free(). Runs on the loop's thread. Returns 0 or -ENOMEM. */

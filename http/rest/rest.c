@@ -92,6 +92,8 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/files/restore/names?path", web_post_restore_names, HTTP_CHANGES,
 	  FILES_BODY_MAX },
 	{ "POST", "/web/files/resolve?path|keep", web_post_resolve, HTTP_CHANGES },
+	{ "GET", "/web/free?name", web_get_free, HTTP_SELECTS },
+	{ "POST", "/web/free?name", web_post_free, HTTP_CHANGES },
 	{ "POST", "/web/invitation", web_post_invitation },
 	{ "GET", "/web/space", web_get_space },
 	{ "POST", "/web/space/count", web_post_count, HTTP_WRITERS },

@@ -117,27 +117,6 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)
 
 /* ---- POST /web/files/copies and /web/files/choice ---- */
 
-/* The name does not pass through the parser of lines, since it can have spaces and line breaks.
- * @setting names what is being set. */
-static int read_name(struct job *job, const char *setting, char ret[NAME_FOLDER_MAX + 1])
-{
-	struct buf path = BUF_INIT(0);
-	int r = files_read_path(job, "path", &path);
-
-	if (r < 0)
-		goto out;
-	if (path.len == 0 || path.len > NAME_FOLDER_MAX || memchr(path.data, '/', path.len))
-		r = err_set(&job->client.error, -EINVAL,
-			    "Only a name directly in files/ has %s, which holds for all that is in "
-			    "it. Give such a name.",
-			    setting);
-	else
-		memcpy(ret, path.data, path.len + 1);
-out:
-	buf_deinit(&path);
-	return r;
-}
-
 static int read_line(struct job *job, struct copies_line *ret)
 {
 	const char *number = http_query_given(&job->query, "copies", "");
@@ -153,7 +132,7 @@ static int read_line(struct job *job, struct copies_line *ret)
 		    "The number of copies is invalid. Give a number from 1 to %d, or \"all\".",
 		    PIN_LIST_MAX);
 	else
-		r = read_name(job, "a number of copies", ret->name);
+		r = files_read_top_name(job, "path", "a number of copies", ret->name);
 	if (r >= 0)
 		ret->is_unstored = content_has_unstored(job->client.content, ret->name);
 	buf_deinit(&lines);
@@ -190,7 +169,7 @@ static int change_choice(struct job *job)
 		return err_set(&job->client.error, r,
 			       "The choice is invalid. Give \"yes\", \"no\" or \"auto\".");
 	change.choice = (enum choice)r;
-	r = read_name(job, "a choice", change.name);
+	r = files_read_top_name(job, "path", "a choice", change.name);
 	if (r < 0)
 		return r;
 	r = folder_choices_request(job->folders, &change, 1, &request, &job->client.error);

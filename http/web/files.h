@@ -12,6 +12,7 @@
 #pragma once
 
 #include "http/web/job.h"
+#include "types/name.h"
 #include "types/versions/version_info.h"
 
 #define FILES_NAMES_MAX 1000      /* maximum number of file names in a request body */
@@ -28,6 +29,11 @@ int files_clean_path(struct job *job, const char *path, struct buf *ret);
 /* Reads a path from the query parameter called @parameter: unescapes it, and writes it to @ret as
  * files_clean_path does. A missing parameter gives the empty path. Returns 0 or -errno. */
 int files_read_path(struct job *job, const char *parameter, struct buf *ret);
+
+/* Reads a name directly in files/ as files_read_path does. It can have spaces and line breaks.
+ * @setting says in the error what only such a name has. Returns 0 or -errno. */
+int files_read_top_name(struct job *job, const char *parameter, const char *setting,
+			char ret[NAME_FOLDER_MAX + 1]);
 
 /* Parses the request body, a JSON array of escaped file names. Appends each name to @ret, with a
  * terminating zero. Returns 0, -EINVAL or -ENOMEM. */

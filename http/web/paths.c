@@ -58,6 +58,26 @@ int files_read_path(struct job *job, const char *parameter, struct buf *ret)
 	return r;
 }
 
+int files_read_top_name(struct job *job, const char *parameter, const char *setting,
+			char ret[NAME_FOLDER_MAX + 1])
+{
+	struct buf path = BUF_INIT(0);
+	int r = files_read_path(job, parameter, &path);
+
+	if (r < 0)
+		goto out;
+	if (path.len == 0 || path.len > NAME_FOLDER_MAX || memchr(path.data, '/', path.len))
+		r = err_set(&job->client.error, -EINVAL,
+			    "Only a name directly in files/ has %s, which holds for all that is in "
+			    "it. Give such a name.",
+			    setting);
+	else
+		memcpy(ret, path.data, path.len + 1);
+out:
+	buf_deinit(&path);
+	return r;
+}
+
 static bool is_name(const char *name)
 {
 	return *name && strlen(name) <= NAME_MAX && !strchr(name, '/') && strcmp(name, ".") != 0 &&

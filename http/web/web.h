@@ -333,3 +333,9 @@ void web_post_faults(struct http_request *rq);
  * would end. Those in "last_states" are not in the pinset any more, unlike "earlier_states".
  * "ends_records" says whether a collection of this client would end them. */
 void web_get_garbage(struct http_request *rq);
+
+/* Handles GET /web/free: describes the earlier versions of a name that POST /web/free gives up. */
+void web_get_free(struct http_request *rq);
+
+/* Handles POST /web/free: does what a write to ipfs/free does, for the owner of this peer. */
+void web_post_free(struct http_request *rq);

@@ -106,7 +106,7 @@ VERSIONS_TEST(an_import_warns_if_the_version_in_the_dump_has_expired)
 	edit(f, "site", NONE, 1);
 	dump = dump_of(f);
 	edit(f, "site", 1, 2);
-	assert_int_equal(0, run(f, versions_removal_new(&first)));
+	assert_int_equal(0, run(f, versions_removal_new(&first, 1)));
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_result(f, false, "folders_expired", "[\"site\"]");
 	expect_result(f, false, "warning",
@@ -358,7 +358,7 @@ VERSIONS_TEST(a_restored_pin_without_stamps_is_marked_and_other_pins_are_not)
 	assert_int_equal(0, run(f, foreign_pin("site", 9)));
 	dump = dump_of(f);
 	edit(f, "site", 1, NONE);
-	assert_int_equal(0, run(f, versions_removal_new(&first)));
+	assert_int_equal(0, run(f, versions_removal_new(&first, 1)));
 	put_stamped(f, 2, 1, "a2", VERSION_PRESENT);
 	assert_int_equal(0, import_dump(f, with_method("update", &dump), false));
 	expect_present(f, 1, "site");

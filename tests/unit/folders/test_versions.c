@@ -151,8 +151,8 @@ VERSIONS_TEST(only_an_earlier_version_can_be_removed_as_one)
 	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, 2);
-	assert_int_equal(-EBUSY, run(f, versions_removal_new(&present)));
-	assert_int_equal(0, run(f, versions_removal_new(&earlier)));
+	assert_int_equal(-EBUSY, run(f, versions_removal_new(&present, 1)));
+	assert_int_equal(0, run(f, versions_removal_new(&earlier, 1)));
 	assert_false(version(f, 1).exists);
 	expect_present(f, 2, "site");
 }
