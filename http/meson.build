@@ -8,7 +8,7 @@ web_files = custom_target('web_files.c', output: 'web_files.c',
     'web/rows.js', 'web/entry.js', 'web/place.js', 'web/marked.js', 'web/menu.js', 'web/pictures.js', 'web/edits.js',
     'web/upload.js', 'web/history.js', 'web/differences.js', 'web/rewind.js', 'web/transfer.js', 'web/find.js', 'web/copies.js',
     'web/choices.js', 'web/rewind_times.js',
-    'web/exif.js', 'web/problems.js',
+    'web/exif.js', 'web/problems.js', 'web/space.js', 'web/space_count.js', 'web/free.js',
     'web/saves.js', 'web/snapshots.js', 'web/snapshot_folder.js'],
   command: [python, '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 

@@ -5,7 +5,7 @@ import { entriesOf } from './listing.js';
 import { ask, button, element, openDialog, say, update } from './page.js';
 import { shown } from './paths.js';
 import { json } from './peer.js';
-import { askToCollect } from './problems.js';
+import { showSpace } from './problems.js';
 import { listed, nameOf } from './words.js';
 
 const NO_ROOM = 507;
@@ -108,7 +108,7 @@ async function openHolders(entry) {
 		element('p', {}, explanation(keep)),
 		former.exists && element('p', {}, 'Its former copy still takes space here.',
 			!former.canDelete && ' To free that up, open this page at 127.0.0.1 on the machine itself, as the user who runs pinfs.'),
-		element('div', { class: 'row edits' }, former.canDelete && closing('Free up space …', '', askToCollect),
+		element('div', { class: 'row edits' }, former.canDelete && closing('Free up space', '', showSpace),
 			keep.choice !== 'yes' && closing('Always keep here', keep.here ? 'primary' : '', () => choose(keep, 'yes')),
 			keep.choice !== 'auto' && closing('Forget the choice of this machine', '',
 				() => keep.here && !keep.by_default ? switchOff(entry, 'auto') : choose(keep, 'auto')))]);

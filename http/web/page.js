@@ -66,6 +66,12 @@ export function say(text, ...more) {
 	clearing = setTimeout(clearMessages, more.length > 0 ? UNDO_MS : MESSAGE_MS);
 }
 
+/** Shows a message that stays until the next one, or until another page is opened. */
+export function sayLasting(text, ...more) {
+	say(text, ...more);
+	clearTimeout(clearing);
+}
+
 /**
  * Shows why something failed, and what to do. This stays until the next message, or until another page is opened.
  * @again: repeats what failed, after the user has chosen the remedy. @more: further buttons.
@@ -73,8 +79,7 @@ export function say(text, ...more) {
 export function fail(error, again, ...more) {
 	if (error.name === 'AbortError')
 		return;
-	say(error.message, ...remedies(error, again), ...more);
-	clearTimeout(clearing);
+	sayLasting(error.message, ...remedies(error, again), ...more);
 	messagePlace().classList.add('failure');
 }
 

@@ -3,7 +3,7 @@ import { errorText } from './advice.js';
 import { addMachineButton } from './invite.js';
 import { ask, button, element, identifier, openDialog, say, showRows, svg, table, update } from './page.js';
 import { json, keep, request } from './peer.js';
-import { askToCollect } from './problems.js';
+import { showSpace } from './problems.js';
 import { clock, count, fromNow, nameOf as name, size } from './words.js';
 
 const LABELS_MAX = 40; // more would cover each other
@@ -30,7 +30,7 @@ export function show(main, query, signal) {
 			['connected', peer.up ? others(peer, peers) : ''],
 			['version', peer.version || ''],
 			['tools edits', toolOf(peer, 'Maintenance', maintain), peer.self
-				? toolOf(peer, 'Free up space', askToCollect) : toolOf(peer, 'Take out of service', takeOut)],
+				? toolOf(peer, 'Free up space', showSpace) : toolOf(peer, 'Take out of service', takeOut)],
 		]);
 		update(drawing, peers.length > 1 ? [element('h2', {}, 'Connections'), picture(peers)] : '');
 	}, signal);

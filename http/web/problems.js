@@ -1,12 +1,12 @@
 // The problems in the overview, each with its remedies. The kind of a remedy alone chooses its link or button, and its
 // effect decides whether the page asks first. types/problem_text.h describes the values.
-import { capitalized, simplified } from './advice.js';
+import { capitalized, errorText, simplified } from './advice.js';
 import { restoreEach } from './edits.js';
-import { ask, button, element, openDialog, say } from './page.js';
+import { ask, button, element, openDialog, say, sayLasting } from './page.js';
 import { escaped, route, shown } from './paths.js';
 import { json, request } from './peer.js';
 import { openRewind } from './rewind.js';
-import { count, listed, moment, number } from './words.js';
+import { count, listed, moment, number, size } from './words.js';
 
 const SEVERITIES = ['alarm', 'error', 'warning', 'notice'];
 const NAMED_MAX = 100;
@@ -26,13 +26,37 @@ const ACTIONS = {
 	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
 	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
 	keep: { name: 'Keep it on this machine', run: ({ facts }) => send('POST', route('choice', escaped(facts.name), { choice: 'yes' }), 'This machine will keep it.') },
-	show_space: { name: 'Free up space', run: () => { location.hash = '#space'; } },
-	collect: { name: 'Delete unused content', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'This machine has deleted what it no longer keeps.') },
+	show_space: { name: 'Free up space', run: showSpace },
+	collect: { name: 'Delete unused content', losses: garbage, run: () => reportFreed(collect) },
 };
 
 async function send(method, path, done) {
 	await request(method, path);
 	say(done);
+}
+
+export function showSpace() {
+	location.hash = '#space';
+}
+
+/** Runs @action, which ends with a garbage collection and returns its result, and says how much that has freed. */
+export async function reportFreed(action) {
+	sayLasting('Freeing the space. On a large disk, this can take hours. It continues if you close this dialog.');
+	const { freed_bytes: freed } = await action();
+
+	if (freed > 0)
+		sayLasting(`Freed ${size(freed)} on this machine.`);
+	else
+		sayLasting(freed === 0 ? 'No space was freed.' : 'The deletion has ended, but Kubo has not reported how much it has freed.');
+}
+
+/** The reply to a collection that has failed has the status 200 too. */
+async function collect() {
+	const [result] = Object.values((await json('POST', 'ipfs/gc?local=true')).peer_map);
+
+	if (result.error)
+		throw new Error(errorText(result.error));
+	return result;
 }
 
 function nameList(names) {
@@ -84,9 +108,11 @@ async function askFirst({ name, losses, run }, harm, problem) {
 	ask(`${name}?`, sentence(['This ', ...harm]), name, () => run(problem), await losses?.());
 }
 
-/** Asks whether the Kubo of this peer shall collect its garbage. */
-export function askToCollect() {
-	return askFirst(ACTIONS.collect, ['deletes from this machine all that it no longer keeps: folders that it has given up, what was removed, '
+/** Asks whether the Kubo of this peer shall collect its garbage. @ended is called after an attempt. */
+export function askToCollect(ended) {
+	const action = { ...ACTIONS.collect, run: () => ACTIONS.collect.run().finally(ended) };
+
+	return askFirst(action, ['deletes from this machine all that it no longer keeps: folders that it has given up, what was removed, '
 		+ 'and any other IPFS content without a pin. What was removed is then lost for good, unless another machine still has it']);
 }
 

@@ -103,6 +103,7 @@ overview() {
 		shots alarm-vanished
 		open peers
 		click button Free up space
+		click button Delete unused content
 		wait 3 removed folders can then no longer be brought back
 		wait Scans 20240101
 		shots collection

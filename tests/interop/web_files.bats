@@ -176,11 +176,13 @@ browse() {
 		wait button Free up space
 		shots choice-holders
 		click button Free up space
+		click button Delete unused content
 		wait heading Delete unused content?
 		wait former copies or removed versions of <b>photos
 		shots choice-collect
 		click button Delete unused content
-		wait has deleted what it no longer keeps
+		wait Freed 
+		open files
 		click button not here; on host2
 		wait button Always keep here
 		gone button Free up space

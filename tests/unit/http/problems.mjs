@@ -29,6 +29,7 @@ class Element {
 
 const main = new Element('main');
 let changes = []; // the requests that the page has sent, except those that only read
+let collection = { freed_bytes: 0 }; // the result of ipfs/gc
 
 Object.assign(globalThis, {
 	document: { createElement: (name) => new Element(name), getElementById: () => main, querySelectorAll: () => [] },
@@ -38,11 +39,11 @@ Object.assign(globalThis, {
 	fetch(address, { method }) {
 		if (method !== 'GET')
 			changes.push(address.pathname);
-		return { ok: true, text: () => '{"last_states":["photos"],"earlier_states":[]}' };
+		return { ok: true, text: () => JSON.stringify({ last_states: ['photos'], earlier_states: [], peer_map: { self: collection } }) };
 	},
 });
 
-const { problemList } = await load('problems.js');
+const { askToCollect, problemList } = await load('problems.js');
 const manual = readFileSync(join(process.argv[2], 'docs/problems.md'), 'utf8');
 const documented = new Set(manual.split('\n### ').slice(1).flatMap((section) =>
 	[...section.matchAll(/`(\w+)`/g)].map(([, kind]) => `${section.split('\n')[0]} ${kind}`)));
@@ -115,3 +116,20 @@ for (let i = 0; i < lines.length; i += 3) {
 }
 assert.deepEqual([...rendered].sort(), [...documented].sort());
 assert(questions > 0);
+
+/** Returns what the page says after a collection with this @result. */
+async function wordsAfterCollection(result) {
+	collection = result;
+	main.children = [];
+	await askToCollect();
+	const [question] = main.all('dialog');
+
+	main.children = [];
+	await question.all('button').at(-1).click();
+	return main.children.at(-1);
+}
+
+assert.equal(await wordsAfterCollection({ freed_bytes: 31e9 }), 'Freed 31 GB on this machine.');
+assert.equal(await wordsAfterCollection({ freed_bytes: 0 }), 'No space was freed.');
+assert.match(await wordsAfterCollection({}), /has not reported how much/);
+assert.equal(await wordsAfterCollection({ error: 'the disk has failed' }), 'The disk has failed.');
