@@ -33,10 +33,17 @@ async function consequences(name, { is_removed: isRemoved, other_holders: holder
 		isRemoved ? element('p', { class: 'warning named' }, `${shown(name)} itself was deleted or renamed. You can then no longer bring back any of its files from this machine.`)
 			: element('p', {}, 'You can then no longer bring back its deleted files, or earlier states of its files. Its present files stay.'),
 		element('p', {}, 'The versions leave the history on all machines.', holders.length > 0
-			&& ` But these machines keep their own copies of them, until they expire or you free them there too: ${holders.join(', ')}.`),
+			&& ` But these machines keep the copies that they have of them, until those expire or you free them there too: ${holders.join(', ')}.`),
 		element('div', { class: 'row' }, await deletedFiles(name, isRemoved).catch(ignore),
 			button('History', 'link', () => openHistory(name), { 'aria-haspopup': 'dialog' })),
 	];
+}
+
+/** Returns words about the freed space, or "". */
+async function free(address) {
+	const { freed_bytes: freed } = await json('POST', address);
+
+	return freed > 0 ? `Freed ${size(freed)} on this machine.` : '';
 }
 
 /** Asks whether to free the earlier versions of the folder @name. @counted is the count that lists it. @ended is called after an attempt. */
@@ -51,7 +58,7 @@ export async function askToFree(name, counted, ended) {
 	});
 
 	ask(`Free ${size(earlier)} of ${shown(name)}?`, versionsText(name, facts), `Delete and free ${size(earlier)}`,
-		() => reportFreed(() => json('POST', address)).finally(ended), [
+		() => reportFreed(() => free(address)).finally(ended), [
 			...await consequences(name, facts),
 			counted.is_outdated && element('p', { class: 'muted' }, 'Files or pins have changed since the count, so the amount can differ.')]);
 }

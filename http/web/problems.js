@@ -4,7 +4,7 @@ import { capitalized, errorText, simplified } from './advice.js';
 import { restoreEach } from './edits.js';
 import { ask, button, element, openDialog, say, sayLasting } from './page.js';
 import { escaped, route, shown } from './paths.js';
-import { json, request } from './peer.js';
+import { ignore, json, request } from './peer.js';
 import { openRewind } from './rewind.js';
 import { count, listed, moment, number, size } from './words.js';
 
@@ -39,24 +39,31 @@ export function showSpace() {
 	location.hash = '#space';
 }
 
-/** Runs @action, which ends with a garbage collection and returns its result, and says how much that has freed. */
+/** Runs @action, which ends with a garbage collection, and shows the words that it returns. */
 export async function reportFreed(action) {
 	sayLasting('Freeing the space. On a large disk, this can take hours. It continues if you close this dialog.');
-	const { freed_bytes: freed } = await action();
-
-	if (freed > 0)
-		sayLasting(`Freed ${size(freed)} on this machine.`);
-	else
-		sayLasting(freed === 0 ? 'No space was freed.' : 'The deletion has ended, but Kubo has not reported how much it has freed.');
+	sayLasting(await action() || 'No space was freed.');
 }
 
-/** The reply to a collection that has failed has the status 200 too. */
-async function collect() {
-	const [result] = Object.values((await json('POST', 'ipfs/gc?local=true')).peer_map);
+/** Returns the size of Kubo's repository as the peer has last measured it, or NaN. */
+async function usedBytes() {
+	return (await json('GET', 'web/space').catch(ignore))?.used ?? NaN;
+}
 
-	if (result.error)
-		throw new Error(errorText(result.error));
-	return result;
+/** Returns words about what a collection has deleted, or "". Its reply has no sizes, and the status 200 also after a failure. */
+async function collect() {
+	const before = await usedBytes();
+	const [result] = Object.values((await json('POST', 'ipfs/gc?local=true')).peer_map);
+	const keys = result.keys ?? [];
+	const failed = [result, ...keys].find(({ error }) => error);
+
+	if (failed)
+		throw new Error(errorText(failed.error));
+	if (keys.length === 0)
+		return '';
+	const fall = before - await usedBytes();
+
+	return `Deleted ${count(keys.length, 'unused block')}.${fall > 0 ? ` The used space has fallen by ${size(fall)}.` : ''}`;
 }
 
 function nameList(names) {

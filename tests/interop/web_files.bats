@@ -181,7 +181,7 @@ browse() {
 		wait former copies or removed versions of <b>photos
 		shots choice-collect
 		click button Delete unused content
-		wait Freed 
+		wait unused block
 		open files
 		click button not here; on host2
 		wait button Always keep here

@@ -29,7 +29,7 @@ class Element {
 
 const main = new Element('main');
 let changes = []; // the requests that the page has sent, except those that only read
-let collection = { freed_bytes: 0 }; // the result of ipfs/gc
+let collection = { result: {}, fall: 0 }; // what ipfs/gc replies, and how it changes the used space
 
 Object.assign(globalThis, {
 	document: { createElement: (name) => new Element(name), getElementById: () => main, querySelectorAll: () => [] },
@@ -39,7 +39,9 @@ Object.assign(globalThis, {
 	fetch(address, { method }) {
 		if (method !== 'GET')
 			changes.push(address.pathname);
-		return { ok: true, text: () => JSON.stringify({ last_states: ['photos'], earlier_states: [], peer_map: { self: collection } }) };
+		const used = 1e12 - changes.length * collection.fall;
+
+		return { ok: true, text: () => JSON.stringify({ last_states: ['photos'], earlier_states: [], peer_map: { self: collection.result }, used }) };
 	},
 });
 
@@ -117,9 +119,9 @@ for (let i = 0; i < lines.length; i += 3) {
 assert.deepEqual([...rendered].sort(), [...documented].sort());
 assert(questions > 0);
 
-/** Returns what the page says after a collection with this @result. */
-async function wordsAfterCollection(result) {
-	collection = result;
+/** Returns what the page says after a collection with this @result, during which the used space has fallen by @fall. */
+async function wordsAfterCollection(result, fall) {
+	collection = { result, fall };
 	main.children = [];
 	await askToCollect();
 	const [question] = main.all('dialog');
@@ -129,7 +131,8 @@ async function wordsAfterCollection(result) {
 	return main.children.at(-1);
 }
 
-assert.equal(await wordsAfterCollection({ freed_bytes: 31e9 }), 'Freed 31 GB on this machine.');
-assert.equal(await wordsAfterCollection({ freed_bytes: 0 }), 'No space was freed.');
-assert.match(await wordsAfterCollection({}), /has not reported how much/);
-assert.equal(await wordsAfterCollection({ error: 'the disk has failed' }), 'The disk has failed.');
+assert.equal(await wordsAfterCollection({ keys: [{}, {}] }, 31e9), 'Deleted 2 unused blocks. The used space has fallen by 31 GB.');
+assert.equal(await wordsAfterCollection({ keys: [{}] }, -5), 'Deleted 1 unused block.');
+assert.equal(await wordsAfterCollection({ keys: null }, 5), 'No space was freed.');
+assert.equal(await wordsAfterCollection({ error: 'the disk has failed' }, 0), 'The disk has failed.');
+assert.equal(await wordsAfterCollection({ keys: [{}, { error: 'the disk has failed' }] }, 5), 'The disk has failed.');
