@@ -84,6 +84,10 @@ main_pid() {
 	as user grep -F "Manual: pinfs(1)" "$at/README"
 	! command -v man >/dev/null || [ "$(PATH=$home/.local/bin:$PATH as user man -w pinfs-tree)" = "$home/.local/share/man/man7/pinfs-tree.7" ]
 
+	stage "the installed command sets the limit"
+	as user "$home/.local/bin/pinfs-kubo" limit 70MB
+	[ "$(jq -r .Datastore.StorageMax "$home/.ipfs/config")" = 70MB ]
+
 	stage "./run says that the service runs"
 	run -75 as user "$source/run"
 	[[ $output == *"runs already"*"systemctl --user stop pinfs"* ]]
