@@ -192,6 +192,7 @@ static void free_parts(struct content *content)
 	leases_deinit(&content->leases);
 	overlay_deinit(&content->overlay);
 	segments_close(&content->segments);
+	reserve_release(content);
 	actors_deinit(&content->actors);
 	buf_deinit(&content->log.damaged);
 	blocks_deinit(content);
@@ -228,6 +229,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	blocks_init(&content->blocks);
 	list_init(&content->version_waiters);
 	early_init(&content->early);
+	reserve_init(content);
 	open_holds_init(content);
 	leases_init(&content->leases, opt->expire_names);
 	uv_cond_init(&content->changed);

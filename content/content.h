@@ -244,6 +244,10 @@ void content_hold_open_files(struct content *content);
  * attempts that have failed. Does not wait. Call it once a second. */
 void content_check_open_files(struct content *content);
 
+/* Takes the reserve of reserve.h, if it is missing and the disk has room for it. One thread calls
+ * it once a second. */
+void content_renew_reserve(struct content *content);
+
 /* ---- status ---- */
 
 /* Returns whether anything was ever changed in files/ on this peer. */

@@ -263,6 +263,8 @@ int content_remove(struct content_task *task, enum content_removal kind)
 		return earlier_remove_folder(task, node);
 	task->progress.removes_stored = kind == CONTENT_REMOVE_STORED_TREE;
 	r = overlay_remove(overlay, task->node, task->name, is_rmdir);
+	if (store_lacks_space(r) && reserve_release(task->content))
+		r = overlay_remove(overlay, task->node, task->name, is_rmdir);
 	if (r != 0)
 		correct_removal_count(task, task->node, task->name);
 	return sync_await_room(task, r);

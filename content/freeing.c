@@ -198,6 +198,7 @@ static int begin(struct content_task *task, struct free_order *order)
 		r = choose_name(task, order);
 	if (r < 0)
 		return r;
+	reserve_note_need(task->content);
 	r = store_changes(task, order);
 	if (r != 0)
 		return r;

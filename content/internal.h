@@ -20,6 +20,7 @@
 #include "content/overlay/overlay.h"
 #include "content/publish.h"
 #include "content/readahead.h"
+#include "content/reserve.h"
 #include "content/segments.h"
 #include "content/tree.h"
 
@@ -62,6 +63,7 @@ struct content {
 	 * are queued too, so that they find the file closed. */
 	atomic_uint closing;
 	struct actors actors;
+	struct reserve reserve;
 
 	/* Protects all fields below. content_post never waits for this lock. */
 	pthread_mutex_t lock;

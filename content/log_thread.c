@@ -54,6 +54,9 @@ static bool adjust_ballast(struct content *content)
 	if (content->segments.has_ballast == is_needed ||
 	    (is_needed && !redo_has_room(log, 2 * log->segment_bytes)))
 		return false;
+	/* Another program may have filled the disk since the log has measured it. */
+	if (is_needed && log->disk->free_bytes(log->arg) < 2 * log->segment_bytes)
+		return false;
 	segments_set_ballast(&content->segments, is_needed ? log->segment_bytes : 0);
 	return true;
 }

@@ -5,7 +5,7 @@ content_lib = static_library('content',
   # Parts that do not use struct content
   'blocking_kubo.c', 'upload.c', 'segments.c', 'actors.c', 'listing.c', 'fallback.c',
   # Tasks, and the state that each run of a task updates
-  'threads.c', 'task.c', 'durable.c', 'block_cache.c', 'scheduler.c',
+  'threads.c', 'task.c', 'durable.c', 'block_cache.c', 'scheduler.c', 'reserve.c',
   # Reading the pinset and the blocks of Kubo
   'names.c', 'past_tree.c', 'heads.c', 'offline.c', 'blocks.c', 'bulk.c', 'readahead.c', 'reader.c', 'readdir.c', 'missing.c', 'guess.c', 'leases.c',
   'open_moves.c', 'open_holds.c',

@@ -142,6 +142,14 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	return result_of(publisher, &publisher->kubo, r);
 }
 
+/* The space of removed files can only be freed after a version without them is stored. Such a
+ * version has little more than the blocks of its changed folders. */
+static bool may_exceed_room(const struct publisher *publisher, size_t n)
+{
+	return publisher->sent + n < UPLOAD_FIRST_BYTES / 2 &&
+	       reserve_is_needed(publisher->content);
+}
+
 /*
  * Checks that Kubo has disk space for the next block of @n bytes. Returns 0 or -ENOSPC.
  *
@@ -161,10 +169,12 @@ static int check_room(struct publisher *publisher, size_t n)
 	int r;
 
 	while (!publisher->upload.is_running && !atomic_load(&publisher->content->stopping) &&
-	       (publisher->sent == 0 || begins) &&
+	       (publisher->sent == 0 || begins) && !may_exceed_room(publisher, n) &&
 	       cluster->request_room(cluster->arg, wanted + n, &e) == -EAGAIN)
 		uv_sleep(ROOM_MS);
-	r = cluster->request_room(cluster->arg, n + (repeats ? publisher->needed : 0), &e);
+	r = may_exceed_room(publisher, n)
+		? 0
+		: cluster->request_room(cluster->arg, n + (repeats ? publisher->needed : 0), &e);
 	publisher->sent += n;
 	publisher->lacks_room = r < 0;
 	return r < 0 ? err_set(&publisher->error, -ENOSPC, "%s", e.msg) : 0;

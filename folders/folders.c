@@ -75,6 +75,7 @@ static void tree_tick(struct folders *folders)
 		folders_set_unstored(folders, (uint64_t)names, &problems);
 	problems_deinit(&problems);
 	content_check_open_files(folders->content);
+	content_renew_reserve(folders->content);
 }
 
 static const struct module {

@@ -711,6 +711,10 @@ what to do. These are the usual causes:
 - A program has a removed file of the name open.
 - Kubo does not run, or cannot collect garbage without deleting other content.
 
+The command also works on a disk that another program has filled. For that, a
+running peer that has used or held a folder reserves 2 to 8 MiB on the disk of
+its data folder, in a file without a name.
+
 # RIGHTS
 
 The files belong to the user who runs the peer, and have the modes that programs

@@ -1,0 +1,38 @@
+/*
+ * Keeps a few megabytes of the data folder's disk for the commands that free space. Removing a
+ * folder and giving up its versions both write to the log, the store and Kubo before any block is
+ * deleted, so they would fail on a disk that another program has filled.
+ *
+ * The reserve is a file without a name, so it ends with the process. Only a peer that has used or
+ * held a folder has one.
+ *
+ * Threads: any thread may call the functions, with or without content.lock.
+ * Ownership: struct content owns the descriptor.
+ */
+#pragma once
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct content;
+
+struct reserve {
+	atomic_int fd;                   /* the file, or -1 */
+	_Atomic int64_t needed_until_ms; /* see reserve_is_needed; a monotonic time */
+	_Atomic int64_t next_ms;         /* the earliest monotonic time of the next renewal */
+};
+
+/* Initializes content.reserve, without a file. */
+void reserve_init(struct content *content);
+
+/* Gives the reserve back to the disk, and returns whether there was one. */
+bool reserve_release(struct content *content);
+
+/* Releases the reserve, and makes reserve_is_needed true for a moment. Call it repeatedly while a
+ * user waits for changes that must be stored before space can be freed. */
+void reserve_note_need(struct content *content);
+
+/* Returns whether such a user waits. A small version may then take the space that Kubo's disk
+ * otherwise keeps free. */
+bool reserve_is_needed(const struct content *content);
