@@ -76,6 +76,18 @@ static void remove_a_folder(void)
 	tell_result(files_remove(attacker, name));
 }
 
+static void free_a_folder(void)
+{
+	const char *name = path_of((unsigned)choose(FOLDERS), "");
+
+	if (choose(2)) {
+		tell("%s removes %s", attacker->name, name);
+		tell_result(files_remove(attacker, name));
+	}
+	tell("%s writes %s to ipfs/free", attacker->name, name);
+	tell_result(files_free(attacker, name));
+}
+
 static void fill_the_disks(void)
 {
 	const bool keeps_files = choose(2);
@@ -293,19 +305,13 @@ static const struct step {
 	unsigned weight;
 	bool is_optional;
 } steps[] = {
-	{ overwrite_a_folder, 20 },
-	{ remove_a_folder, 6 },
-	{ change_pins, 30 },
-	{ collect_everywhere, 10 },
-	{ work_on_a_victim, 10 },
-	{ let_time_pass, 8 },
-	{ restart_a_victim, 4, true },
-	{ fill_the_disks, 8, true },
-	{ import_an_old_dump, 6, true },
-	{ reset_own_state, 3, true },
-	{ remove_a_victim, 2, true },
-	{ change_own_choice, 8, true },
-	{ change_own_clock, 5, true },
+	{ overwrite_a_folder, 20 },     { remove_a_folder, 6 },
+	{ free_a_folder, 12 },          { change_pins, 30 },
+	{ collect_everywhere, 10 },     { work_on_a_victim, 10 },
+	{ let_time_pass, 8 },           { restart_a_victim, 4, true },
+	{ fill_the_disks, 8, true },    { import_an_old_dump, 6, true },
+	{ reset_own_state, 3, true },   { remove_a_victim, 2, true },
+	{ change_own_choice, 8, true }, { change_own_clock, 5, true },
 };
 
 static void attack(void)

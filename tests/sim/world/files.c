@@ -20,6 +20,7 @@
 #define LINE_DISTANCE 10000 /* in a large file, so that each of its blocks is unique */
 #define NUMBER_TEXT " is the number of this write"
 #define VERSIONS_MAX 1000
+#define FREE_PATIENCE_MS 60000
 
 /* ---- the bytes of writes ---- */
 
@@ -451,6 +452,32 @@ int files_remove(struct machine *machine, const char *path)
 {
 	return files_call(machine, run_action,
 			  &(struct action){ .work = remove_entry, .path = path });
+}
+
+static int run_free_order(struct content_task *task, void *order)
+{
+	return content_free_versions(task, order);
+}
+
+static int free_name(struct client *client, const struct action *action)
+{
+	struct buf names = BUF_INIT(0);
+	struct free_order order = { .names = &names };
+	struct client_call call = { .task.changes = true,
+				    .work = run_free_order,
+				    .arg = &order,
+				    .until_ms = clock_mono_ms() + FREE_PATIENCE_MS };
+	int r;
+
+	need(buf_append(&names, action->path, strlen(action->path) + 1) == 0);
+	r = client_run(client, &call);
+	buf_deinit(&names);
+	return r;
+}
+
+int files_free(struct machine *machine, const char *name)
+{
+	return files_call(machine, run_action, &(struct action){ .work = free_name, .path = name });
 }
 
 static int move_entry(struct client *client, const struct action *action)

@@ -132,6 +132,9 @@ int files_list_folder(struct machine *machine, const char *path, struct buf *ret
 /* Removes a file, or a folder with all that it has. */
 int files_remove(struct machine *machine, const char *path);
 
+/* Writes @name to ipfs/free, and presses Ctrl-C if that takes more than a minute. */
+int files_free(struct machine *machine, const char *name);
+
 /* The name @to must be free. */
 int files_move(struct machine *machine, const char *from, const char *to);
 
