@@ -111,7 +111,7 @@ copied_again() {
 }
 
 @test "write-only files read as empty" {
-	for file in batch peers/add peers/repin ipfs/gc; do
+	for file in batch peers/add peers/repin ipfs/gc ipfs/free; do
 		[ -z "$(cat "$M/$file")" ]
 	done
 }

@@ -128,6 +128,9 @@ http() { verdict "$(request "$who" "$@")"; }
 	row "$writers" 'removing a member by REST' http POST restapi "/peers/remove/$gone"
 	row "$writers" 'garbage collection in the mount' file sh -c ": >>'$M/ipfs/gc'"
 	row "$writers" 'garbage collection by REST' http POST restapi /ipfs/gc
+	row "$only_owner" 'freeing space in the mount' file sh -c ": >>'$M/ipfs/free'"
+	row "$readers" 'copying ipfs/free' file cat "$M/ipfs/free"
+	row 'status 404 no no no no no' 'freeing space by HTTP' http POST restapi '/web/free?name=none'
 	row "$writers" 'a scrub in the mount' file sh -c ": >>'$M/ipfs/scrub'"
 
 	row "$keepers" 'a dump in the mount' file cat "$M/state/export"
