@@ -25,8 +25,10 @@
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/memory_limit.h"
+#include "util/timer.h"
 
-#define STORE_MS 10000 /* A count of space waits so long for changes to be stored. */
+/* A count of space waits so long for changes to be stored. */
+#define STORE_MS timer_ms("count_changes", 10000)
 
 /* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
  * seconds. */

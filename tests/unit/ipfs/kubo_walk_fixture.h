@@ -13,7 +13,6 @@
 #include "tests/fakes/requests_fake.h"
 #include "tests/lib/folder.h"
 #include "tests/unit/ipfs/tree_fixture.h"
-#include "util/base_enc.h"
 
 #define PATIENCE_MS 60000
 #define FILES 1000
@@ -29,17 +28,7 @@ static int local_error, remote_error;
 
 static inline struct path file_of(const struct node *node)
 {
-	struct buf key = BUF_INIT(0);
-	char name[128];
-	size_t n;
-	const uint8_t *hash = cid_multihash(&node->cid, &n);
-
-	assert_int_equal(0, base32_upper_encode(&key, hash, n));
-	snprintf(name, sizeof(name), "blocks/%.2s", (char *)key.data + key.len - 3);
-	assert_int_equal(0, path_mkdirs(path_in(repository.s, name).s, 0700, NULL));
-	snprintf(name + strlen(name), 100, "/%.*s.data", (int)key.len, (char *)key.data);
-	buf_deinit(&key);
-	return path_in(repository.s, name);
+	return tree_path(&repository, node);
 }
 
 static inline void write_file(const struct node *node, const void *data, size_t n)

@@ -7,6 +7,7 @@
 
 #include "types/byte_map.h"
 #include "types/unixfs_write.h"
+#include "util/base_enc.h"
 #include "util/bump.h"
 
 struct node *tree_nodes;
@@ -36,6 +37,21 @@ int tree_forget(void **state)
 struct node *tree_find(const struct cid *cid)
 {
 	return byte_map_get(&by_cid, cid->bytes, cid->len);
+}
+
+struct path tree_path(const struct path *repository, const struct node *node)
+{
+	struct buf key = BUF_INIT(0);
+	char name[128];
+	size_t n;
+	const uint8_t *hash = cid_multihash(&node->cid, &n);
+
+	assert_int_equal(0, base32_upper_encode(&key, hash, n));
+	snprintf(name, sizeof(name), "blocks/%.2s", (char *)key.data + key.len - 3);
+	assert_int_equal(0, path_mkdirs(path_in(repository->s, name).s, 0700, NULL));
+	snprintf(name + strlen(name), 100, "/%.*s.data", (int)key.len, (char *)key.data);
+	buf_deinit(&key);
+	return path_in(repository->s, name);
 }
 
 struct node *tree_block(uint64_t codec, const void *data, size_t n)

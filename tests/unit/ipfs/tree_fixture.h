@@ -5,6 +5,7 @@
 #pragma once
 
 #include "types/dag_links.h"
+#include "util/path.h"
 
 #define CODEC_DAG_JSON 0x0129
 
@@ -41,6 +42,9 @@ int tree_forget(void **state);
 
 /* Returns the node with @cid, or NULL. */
 struct node *tree_find(const struct cid *cid);
+
+/* Returns the path that the block of @node has in Kubo's @repository, and creates its folder. */
+struct path tree_path(const struct path *repository, const struct node *node);
 
 /* Returns the node of a block without links. */
 struct node *tree_block(uint64_t codec, const void *data, size_t n);
