@@ -11,8 +11,8 @@
 #include "util/varint.h"
 
 #define SLOTS_MIN 1024
-/* A part of a file with at least this size is not opened if its link and its file agree that it has
- * no links. Otherwise the disk would seek to each chunk of each film. */
+/* Even in a foreign tree, a part of a file with at least this size is not opened if its link and
+ * its file agree that it has no links. Otherwise the disk would seek to each chunk of each film. */
 #define CHUNK_MIN (64u << 10)
 #define PENDING_PART 4 /* The stack may take a quarter of the memory, and the table the rest. */
 
@@ -28,7 +28,7 @@ struct owned_block {
 
 /* The end of an entry of block_owners.pending. The binary CID precedes it. */
 struct pending_block {
-	uint64_t chunk_size; /* The size with which the block has no links, or 0 if unknown. */
+	uint64_t leaf_size; /* A file of this size has no links; 0 if that is unknown. */
 	size_t cid_len;
 };
 
@@ -136,7 +136,7 @@ static bool read_inline(const struct cid *cid, struct read_block *ret)
 }
 
 /* Reads the file of @cid if it may have links. Returns 0 or -errno. */
-static int read_file(const struct path *repository, const struct cid *cid, uint64_t chunk_size,
+static int read_file(const struct path *repository, const struct cid *cid, uint64_t leaf_size,
 		     struct read_block *ret)
 {
 	uint8_t head[DAG_LINKS_HEAD_BYTES];
@@ -144,7 +144,7 @@ static int read_file(const struct path *repository, const struct cid *cid, uint6
 	size_t n;
 	int r;
 
-	if (chunk_size >= CHUNK_MIN && kubo_disk_size(repository, cid) == (int64_t)chunk_size)
+	if (leaf_size > 0 && kubo_disk_size(repository, cid) == (int64_t)leaf_size)
 		return 0;
 	if (cid_codec(cid) == CODEC_DAG_PB) {
 		size = kubo_disk_peek(repository, cid, head, sizeof(head));
@@ -178,13 +178,15 @@ static uint64_t add_stated(uint64_t sum, uint64_t stated)
 
 static int push(struct block_owners *owners, const struct dag_link *link)
 {
-	const struct pending_block entry = { link->is_leaf ? link->size : 0, link->cid_len };
+	const bool trusts_size =
+	    owners->kind == TREE_OWN || (link->is_leaf && link->size >= CHUNK_MIN);
+	const struct pending_block entry = { trusts_size ? link->size : 0, link->cid_len };
 	const int r = buf_append(&owners->pending, link->cid, link->cid_len);
 
 	return r < 0 ? r : buf_append(&owners->pending, &entry, sizeof(entry));
 }
 
-/* Returns pending_block.chunk_size. */
+/* Returns pending_block.leaf_size. */
 static uint64_t pop(struct block_owners *owners, struct cid *ret)
 {
 	struct buf *pending = &owners->pending;
@@ -194,7 +196,7 @@ static uint64_t pop(struct block_owners *owners, struct cid *ret)
 	pending->len -= sizeof(entry) + entry.cid_len;
 	memcpy(ret->bytes, pending->data + pending->len, entry.cid_len);
 	ret->len = (uint16_t)entry.cid_len;
-	return entry.chunk_size;
+	return entry.leaf_size;
 }
 
 /* Marks the blocks directly below @block, and adds the sizes of its links to *@size. Returns 0,
@@ -219,12 +221,12 @@ static int mark_links(struct block_owners *owners, uint64_t codec, const struct 
 }
 
 /* Reads the block @cid, marks its links, and sets *@ret_size to the size that it states. */
-static int expand(struct block_owners *owners, const struct cid *cid, uint64_t chunk_size,
+static int expand(struct block_owners *owners, const struct cid *cid, uint64_t leaf_size,
 		  struct block_owner owner, uint64_t *ret_size)
 {
 	struct read_block block = { .size = 0 };
 	int r =
-	    read_inline(cid, &block) ? 0 : read_file(owners->repository, cid, chunk_size, &block);
+	    read_inline(cid, &block) ? 0 : read_file(owners->repository, cid, leaf_size, &block);
 	bool is_unreadable = is_bad_block(r);
 
 	*ret_size = block.size;
@@ -246,9 +248,10 @@ static int measure(const struct block_owners *owners, const struct cid *cid, uin
 	return size >= 0 || is_bad_block(size) ? 0 : (int)size;
 }
 
-int block_owners_mark(struct block_owners *owners, const struct cid *root, bool is_direct,
+int block_owners_mark(struct block_owners *owners, const struct cid *root, enum tree_kind kind,
 		      struct block_owner owner, uint64_t *ret_size)
 {
+	const bool is_direct = kind == TREE_DIRECT;
 	const uint64_t codec = cid_codec(root);
 	uint64_t unused;
 	struct cid cid;
@@ -257,16 +260,17 @@ int block_owners_mark(struct block_owners *owners, const struct cid *root, bool 
 	assert(owner.number >= BLOCK_OWNER_FIRST);
 	if (r < 0)
 		return r;
+	owners->kind = kind;
 	owners->pending.max = owners->memory_max / PENDING_PART;
 	if (is_direct || codec == CODEC_RAW || !dag_links_knows(codec))
 		return ret_size ? measure(owners, root, ret_size) : 0;
 	if (r == 1 || ret_size)
 		r = expand(owners, root, 0, owner, ret_size ? ret_size : &unused);
 	while (r == 0 && owners->pending.len > 0) {
-		const uint64_t chunk_size = pop(owners, &cid);
+		const uint64_t leaf_size = pop(owners, &cid);
 
 		r = atomic_load(owners->stop) ? -ECANCELED
-					      : expand(owners, &cid, chunk_size, owner, &unused);
+					      : expand(owners, &cid, leaf_size, owner, &unused);
 	}
 	buf_reset(&owners->pending);
 	return r;

@@ -29,6 +29,15 @@ struct block_owner {
 	uint32_t is_weak : 1;
 };
 
+/* How much of a tree has to be read. */
+enum tree_kind {
+	TREE_DIRECT,  /* Only its root block is pinned. */
+	TREE_FOREIGN, /* The sizes in its links can be false. */
+	/* pinfs has written the sizes in the links. So a block that is as large as its whole tree
+	 * need not be opened, which spares the disk a seek for each small file. */
+	TREE_OWN,
+};
+
 /* The caller sets the first three fields, and zeroes the others. */
 struct block_owners {
 	const struct path *repository;
@@ -42,14 +51,15 @@ struct block_owners {
 	bool has_opaque;     /* It has a codec that types/dag_links.h does not know. */
 
 	/* The further fields are private. */
+	enum tree_kind kind; /* This is the kind of the tree that is being marked. */
 	struct owned_block *slots;
 	size_t n_slots;
 	struct buf pending; /* a stack of the blocks whose links are still to be marked */
 };
 
-/* Marks the tree @root, or with @is_direct only that block. Unless @ret_size is NULL, it receives
- * the size of the tree as its root states it, up to INT64_MAX. Returns 0 or -errno. */
-int block_owners_mark(struct block_owners *owners, const struct cid *root, bool is_direct,
+/* Marks the tree @root. Unless @ret_size is NULL, it receives the size of the tree as its root
+ * states it, up to INT64_MAX. Returns 0 or -errno. */
+int block_owners_mark(struct block_owners *owners, const struct cid *root, enum tree_kind kind,
 		      struct block_owner owner, uint64_t *ret_size);
 
 /* Calls @add for each block of the repository, also if it has no owner. Returns 0 or -errno. */

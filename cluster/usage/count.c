@@ -34,7 +34,7 @@ struct root {
 	struct block_owner owner;
 	uint32_t cid_at;
 	uint16_t cid_len;
-	bool is_direct;
+	uint8_t kind; /* enum tree_kind */
 };
 
 struct folder {
@@ -107,12 +107,12 @@ static int find_folder(struct tally *tally, const char *name)
 
 /* Adds @cid to the row @index. If that is a -errno, it is returned. */
 static int add_root(struct tally *tally, int index, const struct cid *cid, bool is_earlier,
-		    bool is_direct)
+		    enum tree_kind kind)
 {
 	const struct root root = { { (uint32_t)index & BLOCK_OWNER_MAX, is_earlier },
 				   (uint32_t)tally->texts.len,
 				   cid->len,
-				   is_direct };
+				   (uint8_t)kind };
 	const int r = index < 0 ? index : buf_append(&tally->texts, cid->bytes, cid->len);
 
 	if (r < 0)
@@ -120,6 +120,13 @@ static int add_root(struct tally *tally, int index, const struct cid *cid, bool 
 	row_at(tally, (size_t)index)->is_kept = true;
 	tally->count->n_roots++;
 	return buf_append(&tally->roots, &root, sizeof(root));
+}
+
+static enum tree_kind kind_of(const struct pin *pin, const struct version_info *info)
+{
+	if (pin->max_depth == PIN_DEPTH_DIRECT)
+		return TREE_DIRECT;
+	return version_is_made(info) ? TREE_OWN : TREE_FOREIGN;
 }
 
 static int add_pin(struct tally *tally, const struct store_txn *txn, const struct cid *cid)
@@ -135,7 +142,8 @@ static int add_pin(struct tally *tally, const struct store_txn *txn, const struc
 	pin_reset(pin);
 	index = pinset_read(txn, cid, pin, NULL);
 	if (index < 0)
-		return index == -ENOMEM ? index : add_root(tally, ROW_NAMELESS, cid, false, false);
+		return index == -ENOMEM ? index
+					: add_root(tally, ROW_NAMELESS, cid, false, TREE_FOREIGN);
 	version_info_read(pin, &info);
 	if (pin->name.n > 0)
 		name_folder(pin->name.p, pin->name.n, name);
@@ -153,7 +161,7 @@ static int add_pin(struct tally *tally, const struct store_txn *txn, const struc
 	if (!is_kept)
 		return 0;
 	return add_root(tally, index, cid, is_version && version_is_earlier(&info),
-			pin->max_depth == PIN_DEPTH_DIRECT);
+			kind_of(pin, &info));
 }
 
 /* Adds the entry @place of @list, which has @cid. An open record is a present version too, and so
@@ -177,9 +185,9 @@ static int add_entry(struct tally *tally, const struct store_txn *txn, enum keep
 			record_folder(&record, note.folder);
 		break;
 	default:
-		return add_root(tally, ROW_NAMELESS, cid, false, false);
+		return add_root(tally, ROW_NAMELESS, cid, false, TREE_FOREIGN);
 	}
-	return r < 0 ? r : add_root(tally, find_folder(tally, note.folder), cid, true, false);
+	return r < 0 ? r : add_root(tally, find_folder(tally, note.folder), cid, true, TREE_OWN);
 }
 
 /* Adds the next entries of @list. Returns 1 if more may follow, 0 at the end, or -errno. */
@@ -247,7 +255,7 @@ static int mark_roots(struct tally *tally, bool are_earlier)
 		if (root->owner.is_weak != are_earlier)
 			continue;
 		read_cid(tally, root->cid_at, root->cid_len, &cid);
-		r = block_owners_mark(&tally->count->owners, &cid, root->is_direct, root->owner,
+		r = block_owners_mark(&tally->count->owners, &cid, root->kind, root->owner,
 				      are_earlier ? NULL : &size);
 		if (r < 0)
 			return r;

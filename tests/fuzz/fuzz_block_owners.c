@@ -22,8 +22,8 @@ static void count_inline(uint8_t codec, const uint8_t *data, size_t n)
 	cid.len = (uint16_t)(cid.len + varint_put(cid.bytes + cid.len, n));
 	memcpy(cid.bytes + cid.len, data, n);
 	cid.len = (uint16_t)(cid.len + n);
-	if (block_owners_mark(&owners, &cid, false, (struct block_owner){ BLOCK_OWNER_FIRST },
-			      &size) != 0 ||
+	if (block_owners_mark(&owners, &cid, TREE_FOREIGN,
+			      (struct block_owner){ BLOCK_OWNER_FIRST }, &size) != 0 ||
 	    size < n || size > INT64_MAX || owners.n_marked > n + 1)
 		abort();
 	block_owners_deinit(&owners);

@@ -81,13 +81,13 @@ static void store_nodes(void)
 }
 
 /* Returns the size that the root states. */
-static uint64_t mark(const struct node *root, unsigned number, bool is_weak, bool is_direct)
+static uint64_t mark(const struct node *root, unsigned number, bool is_weak, enum tree_kind kind)
 {
 	const struct block_owner owner = { number & BLOCK_OWNER_MAX, is_weak };
 	uint64_t size = 0;
 
 	assert_int_equal(
-	    0, block_owners_mark(&owners, &root->cid, is_direct, owner, is_weak ? NULL : &size));
+	    0, block_owners_mark(&owners, &root->cid, kind, owner, is_weak ? NULL : &size));
 	return size;
 }
 
@@ -151,9 +151,10 @@ TEST_WITH(a_block_belongs_to_its_only_owner_whatever_holes_and_sizes_its_trees_h
 	  teardown)
 {
 	for (unsigned round = 0; round < unit_rounds(300); round++) {
+		const enum tree_kind kind = round % 2 ? TREE_FOREIGN : TREE_OWN;
 		struct node *nodes[30];
 
-		tree_claim = round % 2 ? claim_anything : NULL;
+		tree_claim = kind == TREE_FOREIGN ? claim_anything : NULL;
 		for (size_t i = 0; i < ARRAY_LEN(nodes); i++) {
 			nodes[i] = random_node(nodes, i);
 			nodes[i]->is_bad = seed_word() % 12 == 0;
@@ -165,7 +166,8 @@ TEST_WITH(a_block_belongs_to_its_only_owner_whatever_holes_and_sizes_its_trees_h
 			const bool is_weak = i >= 4, is_direct = seed_word() % 5 == 0;
 
 			reach(root, 1u << (owner + OWNERS * is_weak), is_direct);
-			assert_true(mark(root, owner, is_weak, is_direct) <= INT64_MAX);
+			assert_true(mark(root, owner, is_weak, is_direct ? TREE_DIRECT : kind) <=
+				    INT64_MAX);
 		}
 		sweep();
 		assert_model();
@@ -196,10 +198,33 @@ TEST_WITH(the_chunks_of_a_file_are_not_opened, setup, teardown)
 	struct node *file = TREE_OF(tree_file, chunk(1), chunk(2), chunk(3));
 
 	store_nodes();
-	assert_int_equal(file->size, mark(file, ANNA, false, false));
+	assert_int_equal(file->size, mark(file, ANNA, false, TREE_FOREIGN));
 	sweep();
 	assert_int_equal(file->size, bytes[ANNA][0]);
 	assert_int_equal(1, n_opened);
+}
+
+static uint64_t claimed_bytes;
+
+static uint64_t claim_fixed_size(uint64_t size)
+{
+	return claimed_bytes;
+}
+
+TEST_WITH(small_files_are_opened_only_in_a_foreign_tree, setup, teardown)
+{
+	struct node *folder = FOLDER(tree_leaf(1), tree_leaf(2)), *liar;
+
+	claimed_bytes = folder->n;
+	tree_claim = claim_fixed_size;
+	liar = FOLDER(folder);
+	store_nodes();
+	mark(folder, ANNA, false, TREE_OWN);
+	assert_int_equal(1, n_opened);
+	begin_count();
+	mark(liar, ANNA, false, TREE_FOREIGN);
+	sweep();
+	assert_int_equal(liar->n + folder->size, bytes[ANNA][0]);
 }
 
 TEST_WITH(a_block_is_opened_at_most_twice_however_many_paths_lead_to_it, setup, teardown)
@@ -213,7 +238,7 @@ TEST_WITH(a_block_is_opened_at_most_twice_however_many_paths_lead_to_it, setup, 
 	}
 	store_nodes();
 	for (unsigned owner = ANNA; owner < OWNERS; owner++)
-		mark(root, owner, true, false);
+		mark(root, owner, true, TREE_FOREIGN);
 	sweep();
 	assert_int_equal(total, bytes[SHARED][1]);
 	assert_int_equal(2 * 5001, n_opened);
@@ -228,9 +253,9 @@ TEST_WITH(blocks_whose_links_are_unknown_are_counted_and_reported, setup, teardo
 	json->as_cbor->is_bad = true;
 	store_nodes();
 	write_block(damaged, zeros);
-	mark(json, ANNA, false, false);
+	mark(json, ANNA, false, TREE_FOREIGN);
 	assert_true(owners.has_opaque && !owners.has_unreadable);
-	mark(damaged, BERT, false, false);
+	mark(damaged, BERT, false, TREE_FOREIGN);
 	assert_true(owners.has_unreadable);
 	sweep();
 	assert_int_equal(json->n, bytes[ANNA][0]);
@@ -248,7 +273,7 @@ TEST_WITH(the_links_of_a_block_within_its_cid_are_followed, setup, teardown)
 	memcpy(inlined.cid.bytes + 4, folder->data, folder->n);
 	folder->is_bad = true;
 	store_nodes();
-	mark(&inlined, ANNA, false, false);
+	mark(&inlined, ANNA, false, TREE_FOREIGN);
 	sweep();
 	assert_int_equal(leaf->n, bytes[ANNA][0]);
 }
@@ -270,7 +295,7 @@ TEST_WITH(a_count_stops_after_the_present_block, setup, teardown)
 	const struct node *folder = stored_folder_of(100);
 
 	stops_after = 10;
-	assert_int_equal(-ECANCELED, block_owners_mark(&owners, &folder->cid, false,
+	assert_int_equal(-ECANCELED, block_owners_mark(&owners, &folder->cid, TREE_FOREIGN,
 						       (struct block_owner){ ANNA }, NULL));
 	assert_int_equal(10, n_opened);
 	assert_int_equal(-ECANCELED, block_owners_sweep(&owners, add_bytes, NULL));
@@ -283,10 +308,11 @@ TEST_WITH(a_count_takes_no_more_memory_than_it_may, setup, teardown)
 	const struct block_owner owner = { ANNA };
 
 	owners.memory_max = 100000;
-	assert_int_equal(-EFBIG, block_owners_mark(&owners, &folder->cid, false, owner, NULL));
+	assert_int_equal(-EFBIG,
+			 block_owners_mark(&owners, &folder->cid, TREE_FOREIGN, owner, NULL));
 	begin_count();
 	owners.memory_max = 500000;
-	assert_int_equal(0, block_owners_mark(&owners, &folder->cid, false, owner, NULL));
+	assert_int_equal(0, block_owners_mark(&owners, &folder->cid, TREE_FOREIGN, owner, NULL));
 }
 
 TEST_WITH(a_repository_that_cannot_be_listed_is_not_empty, setup, teardown)
