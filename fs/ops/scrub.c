@@ -63,6 +63,18 @@ static int open_scrub(struct call *call, uint64_t ino, struct handle *handle)
 	return open_writes(handle->flags) ? 0 : text_open(call, ino, handle);
 }
 
+/* Returns whether a program writes back what it has read from this file, as a copy of the mount
+ * does.
+ */
+static bool is_copy(const void *data, size_t n)
+{
+	json_t *document = json_loadb(data, n, 0, NULL);
+	const bool has_key = json_object_get(document, "pins_held") != NULL;
+
+	json_decref(document);
+	return has_key;
+}
+
 /* The first write starts the scrub, so that the shell reports an error. */
 static int write_scrub(struct call *call, struct handle *handle, const void *data, size_t n,
 		       uint64_t off)
@@ -71,6 +83,8 @@ static int write_scrub(struct call *call, struct handle *handle, const void *dat
 	size_t len = n;
 	int r = 0;
 
+	if (is_copy(data, n))
+		return 0;
 	while (len > 0 && strchr(" \t\r\n", text[len - 1]))
 		len--;
 	if (!handle->written && len == strlen(FAST) && memcmp(text, FAST, len) == 0)
