@@ -396,7 +396,8 @@ static int add_problems(struct content *content, struct problems *problems)
 
 		if (why && search.names++ < NAMED_MAX)
 			problems_add(problems, PROBLEM_FOLDER_UNSTORED,
-				     fact_text("name", change->name), fact_text("reason", why));
+				     fact_text("name", change->name), fact_text("reason", why),
+				     fact_flag("lacks_space", store_lacks_space(change->status)));
 	}
 	problems_fail(problems, overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED,
 						   report_unfinished, &search));

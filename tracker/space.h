@@ -117,6 +117,10 @@ void tracker_gc_cancel(struct tracker *tracker);
  * one. Returns 0 or an error of @out. Any thread may call it. */
 int tracker_gc_result(struct tracker *tracker, struct buf *out);
 
+/* Returns how many bytes the last garbage collection has freed, or -1 if that is unknown or one is
+ * running. Any thread may call it. */
+int64_t tracker_gc_freed_bytes(struct tracker *tracker);
+
 /* Postpones the automatic collections, because Kubo is getting blocks that are not pinned yet. Each
  * call with @delays needs one without. Any thread may call it. */
 void tracker_delay_gc(struct tracker *tracker, bool delays);

@@ -114,6 +114,8 @@ extern const struct problem_type problem_types_of_peer[PROBLEM_NR],
 /* Whole remedies for a lack of space. tracker_add_limit_facts adds the facts of RAISES_LIMIT. */
 /* clang-format off */
 #define SEES_SPACE { ". ", "See what takes the space with `{command}`", SHOWS_SPACE }
+#define SEES_SPACE_IF_LACKING \
+	{ ". ", "See what takes the space with `{command}`", SHOWS_SPACE, .when = "lacks_space" }
 #define RAISES_LIMIT \
 	{ ". ", "The disk has more room: let the limit follow it with `{command}`", \
 	  .command = "{@limit} auto", .when = "limit_can_follow" }, \

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/context/context.h"
 #include "cluster/usage/count.h"
@@ -138,9 +139,8 @@ static int find_repository(struct cluster *cluster, struct path *ret, struct err
 	if (!kubo_disk_blocks(ret, &blocks) || !kubo_disk_has_default_names(ret))
 		return err_set(
 		    e, -ENOTSUP,
-		    "cannot count, because the repository %s does not store its blocks in "
-		    "Kubo's default layout, flatfs with next-to-last/2" WITHOUT_COUNT,
-		    ret->s);
+		    "cannot count, because Kubo's repository does not store its blocks in the "
+		    "default layout, flatfs with next-to-last/2" WITHOUT_COUNT);
 	return 0;
 }
 
@@ -148,6 +148,8 @@ static int explain_failure(const struct usage_count *count, int r, struct err *e
 {
 	if (r == -ECANCELED)
 		return err_set(e, r, "the count was stopped");
+	if (r == -ENOMEM)
+		return err_sys(e, r, "cannot count");
 	if (r == -EFBIG)
 		return err_set(
 		    e, -ENOMEM,
@@ -155,7 +157,9 @@ static int explain_failure(const struct usage_count *count, int r, struct err *e
 		    "%llu MB, which is half of the memory: give pinfs more" WITHOUT_COUNT,
 		    (unsigned long long)count->n_roots, (unsigned long long)count->owners.n_marked,
 		    (unsigned long long)count->memory_max / 1000000);
-	return err_sys(e, r, "cannot count the blocks in %s", count->repository.s);
+	return err_set(e, r, "cannot count the blocks of Kubo's repository: %s; %s", strerror(-r),
+		       r == -EACCES ? "let the user of pinfs read all its files"
+				    : "check its disk, and count again");
 }
 
 static int count_space(struct count_request *request, struct err *e)

@@ -164,13 +164,12 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 			       "Kubo's disk %s: try again when its garbage is collected",
 			       shortage_of(&room));
 	if (room.is_inode_bound)
-		return err_set(
-		    e, -ENOSPC,
-		    "Kubo's disk " DISK_LACKS_INODES
-		    ": move other files away, or remove pins, which deletes their content");
+		return err_set(e, -ENOSPC,
+			       "Kubo's disk " DISK_LACKS_INODES
+			       ": move other files away, or " ROOM_ADVICE);
 	return err_set(e, -ENOSPC,
 		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
-		       "there, or remove pins, which deletes their content",
+		       "there, or " ROOM_ADVICE,
 		       room_megabytes((int64_t)room.disk_free),
 		       room_megabytes((int64_t)room_floor(&room)));
 }
@@ -198,6 +197,16 @@ void tracker_delay_gc(struct tracker *tracker, bool delays)
 void tracker_note_gc_waiter(struct tracker *tracker)
 {
 	atomic_store(&tracker->space.gc.has_waiter, true);
+}
+
+int64_t tracker_gc_freed_bytes(struct tracker *tracker)
+{
+	int64_t bytes;
+
+	pthread_mutex_lock(&tracker->lock);
+	bytes = tracker->facts.runs_collection ? -1 : tracker->space.gc.freed_bytes;
+	pthread_mutex_unlock(&tracker->lock);
+	return bytes;
 }
 
 /* Appends the keys, the end of their array, and the state. The caller has locked tracker.lock. */

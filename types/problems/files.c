@@ -39,6 +39,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"folder_unstored", SEVERITY_ERROR,
 		"files/{name} cannot be stored in the cluster, so its changes are only on this "
 		"peer, which retries: {reason}",
+		{ SEES_SPACE_IF_LACKING },
 	},
 	[PROBLEM_FILE_UNFINISHED] = {
 		"file_unfinished", SEVERITY_ERROR,

@@ -121,6 +121,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"the dump of the pinset in Kubo's repository cannot be updated ({reason}), so a "
 		"recovery from that repository would lack the latest changes",
 		{ { ": ", "make room on that disk; pinfs keeps trying", .when = "lacks_space" },
+		  SEES_SPACE_IF_LACKING,
 		  { ": ", "see the log, and check the folder and its disk; pinfs keeps trying",
 		    .unless = "lacks_space" } },
 	},
