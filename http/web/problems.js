@@ -45,14 +45,8 @@ export async function reportFreed(action) {
 	sayLasting(await action() || 'No space was freed.');
 }
 
-/** Returns the size of Kubo's repository as the peer has last measured it, or NaN. */
-async function usedBytes() {
-	return (await json('GET', 'web/space').catch(ignore))?.used ?? NaN;
-}
-
 /** Returns words about what a collection has deleted, or "". Its reply has no sizes, and the status 200 also after a failure. */
 async function collect() {
-	const before = await usedBytes();
 	const [result] = Object.values((await json('POST', 'ipfs/gc?local=true')).peer_map);
 	const keys = result.keys ?? [];
 	const failed = [result, ...keys].find(({ error }) => error);
@@ -61,9 +55,9 @@ async function collect() {
 		throw new Error(errorText(failed.error));
 	if (keys.length === 0)
 		return '';
-	const fall = before - await usedBytes();
+	const freed = (await json('GET', 'web/space').catch(ignore))?.freed_bytes;
 
-	return `Deleted ${count(keys.length, 'unused block')}.${fall > 0 ? ` The used space has fallen by ${size(fall)}.` : ''}`;
+	return `Deleted ${count(keys.length, 'unused block')}.${freed > 0 ? ` That has freed ${size(freed)}.` : ''}`;
 }
 
 function nameList(names) {

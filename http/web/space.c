@@ -1,4 +1,5 @@
-/* The routes of the view "Disk space": what fills the disk of this peer's Kubo. */
+/* The routes of the view "Space": what fills the disk of this peer's Kubo. */
+#include "tracker/space.h"
 #include "cluster/context/options.h"
 #include "cluster/members/members_json.h"
 #include "cluster/usage/usage.h"
@@ -74,22 +75,25 @@ static json_t *describe_number(bool is_known, uint64_t number)
 
 void web_get_space(struct http_request *rq)
 {
+	struct tracker *tracker = cluster_tracker(rq->cluster);
 	uint64_t used = 0, available = 0;
-	const bool is_known = tracker_kubo_space(cluster_tracker(rq->cluster), &used, &available);
+	const bool is_known = tracker_kubo_space(tracker, &used, &available);
+	const int64_t freed = tracker ? tracker_gc_freed_bytes(tracker) : -1;
 	struct usage_state state;
 	struct store_info info;
 
 	store_info_read(cluster_store(rq->cluster), &info);
 	usage_state(rq->cluster, &state);
 	http_reply_value(
-	    rq, json_pack("{sososIsbsbsososo}", "used", describe_number(is_known, used), "free",
-			  describe_number(is_known, available), "pins", (json_int_t)info.pins,
-			  "can_count", http_may(rq, RIGHT_WRITE), "can_free",
-			  !web_is_read_only(rq) && http_may_end_records(rq), "counting",
-			  describe_progress(&state), "error",
-			  state.error.code ? shown_text(state.error.msg) : json_null(), "count",
-			  state.report ? describe_report(state.report, state.is_outdated)
-				       : json_null()));
+	    rq, json_pack(
+		    "{sosososIsbsbsososo}", "freed_bytes",
+		    describe_number(freed >= 0, (uint64_t)freed), "used",
+		    describe_number(is_known, used), "free", describe_number(is_known, available),
+		    "pins", (json_int_t)info.pins, "can_count", http_may(rq, RIGHT_WRITE),
+		    "can_free", !web_is_read_only(rq) && http_may_end_records(rq), "counting",
+		    describe_progress(&state), "error",
+		    state.error.code ? shown_text(state.error.msg) : json_null(), "count",
+		    state.report ? describe_report(state.report, state.is_outdated) : json_null()));
 	usage_report_unref(state.report);
 }
 

@@ -112,11 +112,14 @@ bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *re
 {
 	struct tracker *tracker = cluster_tracker(rq->cluster);
 	struct tracker_kubo kubo = { 0 };
+	uint64_t used, available;
 
 	if (tracker)
 		tracker_kubo(tracker, &kubo);
 	*ret_used = (json_int_t)kubo.repo.repo_size;
 	*ret_total = (json_int_t)kubo.repo.storage_max;
+	if (tracker_kubo_space(tracker, &used, &available))
+		*ret_total = *ret_used + (json_int_t)available;
 	return kubo.repo_known;
 }
 

@@ -208,9 +208,8 @@ bool web_is_read_only(const struct http_request *rq);
  * to this peer (a DNS rebinding attack). The request must have a Host header. */
 void web_refuse_page(struct http_request *rq);
 
-/* Stores the size of this peer's Kubo repository in *@ret_used, and Kubo's storage limit in
- * *@ret_total, both in bytes. They are the values that Kubo has reported last. Returns false if
- * they are unknown. */
+/* Stores the size of this peer's Kubo repository in *@ret_used, and the size that it can reach in
+ * *@ret_total. Their difference is what df shows as free. Returns false if they are unknown. */
 bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total);
 
 /* Handles GET /web/peers: lists the members, including those that are down. */

@@ -29,7 +29,7 @@ class Element {
 
 const main = new Element('main');
 let changes = []; // the requests that the page has sent, except those that only read
-let collection = { result: {}, fall: 0 }; // what ipfs/gc replies, and how it changes the used space
+let collection = { result: {}, freed: 0 }; // what ipfs/gc replies, and how many bytes it frees
 
 Object.assign(globalThis, {
 	document: { createElement: (name) => new Element(name), getElementById: () => main, querySelectorAll: () => [] },
@@ -39,9 +39,7 @@ Object.assign(globalThis, {
 	fetch(address, { method }) {
 		if (method !== 'GET')
 			changes.push(address.pathname);
-		const used = 1e12 - changes.length * collection.fall;
-
-		return { ok: true, text: () => JSON.stringify({ last_states: ['photos'], earlier_states: [], peer_map: { self: collection.result }, used }) };
+		return { ok: true, text: () => JSON.stringify({ last_states: ['photos'], earlier_states: [], peer_map: { self: collection.result }, freed_bytes: collection.freed }) };
 	},
 });
 
@@ -119,9 +117,9 @@ for (let i = 0; i < lines.length; i += 3) {
 assert.deepEqual([...rendered].sort(), [...documented].sort());
 assert(questions > 0);
 
-/** Returns what the page says after a collection with this @result, during which the used space has fallen by @fall. */
-async function wordsAfterCollection(result, fall) {
-	collection = { result, fall };
+/** Returns what the page says after a collection with this @result, which has @freed so many bytes. */
+async function wordsAfterCollection(result, freed) {
+	collection = { result, freed };
 	main.children = [];
 	await askToCollect();
 	const [question] = main.all('dialog');
@@ -131,8 +129,8 @@ async function wordsAfterCollection(result, fall) {
 	return main.children.at(-1);
 }
 
-assert.equal(await wordsAfterCollection({ keys: [{}, {}] }, 31e9), 'Deleted 2 unused blocks. The used space has fallen by 31 GB.');
-assert.equal(await wordsAfterCollection({ keys: [{}] }, -5), 'Deleted 1 unused block.');
+assert.equal(await wordsAfterCollection({ keys: [{}, {}] }, 31e9), 'Deleted 2 unused blocks. That has freed 31 GB.');
+assert.equal(await wordsAfterCollection({ keys: [{}] }, null), 'Deleted 1 unused block.');
 assert.equal(await wordsAfterCollection({ keys: null }, 5), 'No space was freed.');
 assert.equal(await wordsAfterCollection({ error: 'the disk has failed' }, 0), 'The disk has failed.');
 assert.equal(await wordsAfterCollection({ keys: [{}, { error: 'the disk has failed' }] }, 5), 'The disk has failed.');
