@@ -70,6 +70,7 @@ static const char readme[] =
     "  is it healthy      cat health/ready health/problems\n"
     "  end an alarm       echo KIND > health/dismiss         (see health/problems.json)\n"
     "  check all copies   echo 1 > ipfs/scrub; cat ipfs/scrub status/damaged\n"
+    "  what uses space    echo count > ipfs/space; cat ipfs/space\n"
     "  free space         echo NAME > ipfs/free              (deletes its earlier versions for "
     "good)\n"
     "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc   (deletes removed content for "

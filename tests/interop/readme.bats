@@ -134,7 +134,7 @@ has_option() {
 	type_rest
 }
 
-@test "the examples of docs/files.md work after those of the README" {
+@test "the examples of docs/files.md and docs/space.md work after those of the README" {
 	page_open README.md
 	type_rest
 	page_open docs/files.md
@@ -154,13 +154,16 @@ has_option() {
 	host_plug 2
 
 	stage "the conflict is resolved"
-	type_until 'Seat 14'
+	type_rest
 	prints alice 'ls files/trip' 'hotel.txt  plan.txt  ticket.txt'
 
-	stage "the files outlast their earlier versions and a garbage collection"
-	type_rest
-	at alice '[ ! -e files/trip~versions ]'
-	wait_for 30 prints bob 'cat files/trip/*' $'Hotel Adler\nLeave on Tuesday\nSeat 14'
+	stage "the space of a deleted folder is shown and freed, and the other files outlast that"
+	for heading in "See what fills the disk" "Free the space of a folder" "Free the rest" "Choose the folders of a machine"; do
+		page_open docs/space.md "$heading"
+		type_rest
+	done
+	at alice '[ ! -e files/films~versions ] && [ -e files/trip~versions ]'
+	wait_for 30 prints bob 'cat files/trip/*' $'Hotel Adler\nLeave on Tuesday\nSeat 12'
 
 	stage "the commands for a deleted file also bring back a subfolder, and the error of mv names them"
 	at alice 'mkdir -p files/trip/maps/old; echo Rome >files/trip/maps/old/city; sync files/trip; cp -a files/trip/maps ~
