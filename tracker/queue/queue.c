@@ -446,6 +446,11 @@ static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 			return;
 		}
 		reasons = due ? keep_reasons_of_unpin(tracker, txn, &row) : 0;
+		if (reasons & KEEP_BEHIND && row.sequence < tracker->keep.first_sequence) {
+			/* Only the entries of an earlier process wait until a member is heard. */
+			tracker->queue.unpin_after = tracker->keep.first_sequence - 1;
+			continue;
+		}
 		if (reasons & KEEP_BEHIND)
 			return; /* Later entries wait too, and the next tick tries again. */
 		tracker->queue.unpin_after = row.sequence;

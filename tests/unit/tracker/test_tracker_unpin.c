@@ -190,6 +190,7 @@ TEST_WITH(an_unpin_of_before_the_start_waits_until_other_members_are_heard, fix_
 	fix_run(f);
 	fix_pinned(f, 1);
 	fix_pinned(f, 2);
+	fix_pinned(f, 3);
 	fix_del(f, 1);
 	fix_close(f);
 	fix_now_ns += 86400 * NS_PER_S;
@@ -198,6 +199,10 @@ TEST_WITH(an_unpin_of_before_the_start_waits_until_other_members_are_heard, fix_
 	fix_run(f);
 	fix_after(f, 60);
 	assert_int_equal(1, fix_unpins(f));
+	fix_del(f, 3); /* The old entry does not delay this one. */
+	fix_after(f, 1);
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 3));
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	f->unheard = false;
 	fix_after(f, 1);
 	assert_int_equal(0, fix_unpins(f));
