@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "ipfs/kubo_disk.h"
 #include "types/dag_links.h"
@@ -135,25 +136,35 @@ static bool read_inline(const struct cid *cid, struct read_block *ret)
 	return true;
 }
 
+int64_t block_owners_leaf_size(const struct path *repository, const struct cid *cid)
+{
+	uint8_t head[DAG_LINKS_HEAD_BYTES];
+	int64_t size = -1;
+
+	if (cid_codec(cid) == CODEC_RAW) {
+		size = kubo_disk_size(repository, cid);
+	} else if (cid_codec(cid) == CODEC_DAG_PB) {
+		size = kubo_disk_peek(repository, cid, head, sizeof(head));
+		if (size >= 0 &&
+		    !dag_links_has_none(head, MIN((size_t)size, sizeof(head)), (uint64_t)size))
+			return -1;
+	}
+	return size < 0 ? -1 : size;
+}
+
 /* Reads the file of @cid if it may have links. Returns 0 or -errno. */
 static int read_file(const struct path *repository, const struct cid *cid, uint64_t leaf_size,
 		     struct read_block *ret)
 {
-	uint8_t head[DAG_LINKS_HEAD_BYTES];
-	int64_t size;
+	int64_t size = leaf_size > 0 ? kubo_disk_size(repository, cid) : -1;
 	size_t n;
 	int r;
 
-	if (leaf_size > 0 && kubo_disk_size(repository, cid) == (int64_t)leaf_size)
-		return 0;
-	if (cid_codec(cid) == CODEC_DAG_PB) {
-		size = kubo_disk_peek(repository, cid, head, sizeof(head));
-		if (size < 0)
-			return (int)size;
+	if (size < 0 || (uint64_t)size != leaf_size)
+		size = block_owners_leaf_size(repository, cid);
+	if (size >= 0) {
 		ret->size = (uint64_t)size;
-		n = ret->size < sizeof(head) ? (size_t)size : sizeof(head);
-		if (dag_links_has_none(head, n, ret->size))
-			return 0;
+		return 0;
 	}
 	r = kubo_disk_read(repository, cid, &ret->allocated, &n, NULL);
 	if (r < 0)

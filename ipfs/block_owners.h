@@ -62,6 +62,10 @@ struct block_owners {
 int block_owners_mark(struct block_owners *owners, const struct cid *root, enum tree_kind kind,
 		      struct block_owner owner, uint64_t *ret_size);
 
+/* Returns the size of the block @cid if its file shows that it has no links, and otherwise -1. Such
+ * a tree can be marked as TREE_DIRECT, which reads nothing. Any thread may call it. */
+int64_t block_owners_leaf_size(const struct path *repository, const struct cid *cid);
+
 /* Calls @add for each block of the repository, also if it has no owner. Returns 0 or -errno. */
 int block_owners_sweep(struct block_owners *owners,
 		       void (*add)(void *arg, struct block_owner owner, uint64_t bytes), void *arg);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uv.h>
 
 #include "ipfs/kubo_disk.h"
 #include "tracker/core/keep.h"
@@ -10,6 +11,8 @@
 #include "types/versions/version_info.h"
 #include "util/container.h"
 #include "util/hash_table.h"
+
+#define PROBERS 8 /* So many threads wait for the disk at once. */
 
 /* The index of a row is the number of its owner. These rows have no line of their own. */
 enum {
@@ -35,6 +38,7 @@ struct root {
 	uint32_t cid_at;
 	uint16_t cid_len;
 	uint8_t kind; /* enum tree_kind */
+	bool is_leaf; /* The root is the only block of a pin, and its row has its size. */
 };
 
 struct folder {
@@ -47,6 +51,7 @@ struct tally {
 	struct buf rows, roots, texts;
 	struct hash_table folders; /* struct folder, by the name of its row */
 	struct pin pin;
+	atomic_size_t next_probe; /* This is the index of the next root for probe_roots. */
 };
 
 static struct row *row_at(const struct tally *tally, size_t index)
@@ -241,6 +246,44 @@ static int list_roots(struct tally *tally)
 
 /* ---- blocks ---- */
 
+/* Finds the pins that have one block. With many small pins, that is most of the work, and mainly a
+ * wait for the disk. So several threads do it. Each of these roots has a row of its own. */
+static void probe_roots(void *arg)
+{
+	struct tally *tally = arg;
+	struct usage_count *count = tally->count;
+	struct root *roots = (void *)tally->roots.data;
+	struct cid cid;
+	size_t i;
+
+	while ((i = tally->next_probe++) < count->n_roots && !atomic_load(count->stop)) {
+		struct row *row = row_at(tally, roots[i].owner.number);
+		int64_t size;
+
+		if (row->cid_len == 0)
+			continue;
+		read_cid(tally, row->cid_at, row->cid_len, &cid);
+		size = block_owners_leaf_size(&count->repository, &cid);
+		if (size < 0)
+			continue;
+		row->size = (uint64_t)size;
+		roots[i].is_leaf = true;
+		count->n_marked_roots++;
+	}
+}
+
+static void probe_in_parallel(struct tally *tally)
+{
+	uv_thread_t threads[PROBERS - 1];
+	size_t n = 0;
+
+	while (n < ARRAY_LEN(threads) && uv_thread_create(&threads[n], probe_roots, tally) == 0)
+		n++;
+	probe_roots(tally);
+	while (n > 0)
+		uv_thread_join(&threads[--n]);
+}
+
 static int mark_roots(struct tally *tally, bool are_earlier)
 {
 	const struct root *roots = (const void *)tally->roots.data;
@@ -255,13 +298,14 @@ static int mark_roots(struct tally *tally, bool are_earlier)
 		if (root->owner.is_weak != are_earlier)
 			continue;
 		read_cid(tally, root->cid_at, root->cid_len, &cid);
-		r = block_owners_mark(&tally->count->owners, &cid, root->kind, root->owner,
-				      are_earlier ? NULL : &size);
+		r = block_owners_mark(&tally->count->owners, &cid,
+				      root->is_leaf ? TREE_DIRECT : root->kind, root->owner,
+				      are_earlier || root->is_leaf ? NULL : &size);
 		if (r < 0)
 			return r;
 		if (size > row->size)
 			row->size = size;
-		tally->count->n_marked_roots++;
+		tally->count->n_marked_roots += !root->is_leaf;
 	}
 	return 0;
 }
@@ -279,8 +323,10 @@ static void charge_block(void *tally, struct block_owner owner, uint64_t bytes)
 static int charge_blocks(struct tally *tally)
 {
 	struct usage_count *count = tally->count;
-	int r = mark_roots(tally, false);
+	int r;
 
+	probe_in_parallel(tally);
+	r = mark_roots(tally, false);
 	if (r == 0)
 		r = mark_roots(tally, true);
 	if (r == 0) {

@@ -26,7 +26,7 @@ static int write_progress(const struct usage_state *state, struct buf *out)
 	case USAGE_MARKING:
 		return buf_printf(out,
 				  "# Counting: %" PRIu64 " of %" PRIu64
-				  " pins and versions are read, with %" PRIu64 " blocks.\n",
+				  " pins and versions are read, and %" PRIu64 " blocks marked.\n",
 				  state->n_done, state->n_steps, state->n_blocks);
 	case USAGE_MEASURING:
 		return buf_printf(out,
