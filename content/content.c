@@ -192,7 +192,6 @@ static void free_parts(struct content *content)
 	leases_deinit(&content->leases);
 	overlay_deinit(&content->overlay);
 	segments_close(&content->segments);
-	reserve_release(content);
 	actors_deinit(&content->actors);
 	buf_deinit(&content->log.damaged);
 	blocks_deinit(content);

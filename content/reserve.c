@@ -9,6 +9,7 @@
 #include "util/disk_space.h"
 #include "util/path.h"
 
+#define RESERVE_FILE "reserve"
 #define RESERVE_MIN (2u << 20) /* Raft accepts no change with less than 1 MiB. */
 #define RESERVE_MAX (8u << 20)
 #define DISK_PART 128 /* A small disk gives this part of its size. */
@@ -16,18 +17,20 @@
 #define NEEDED_MS 2000
 #define RETRY_MS (10 * 60 * 1000) /* Some file systems cannot reserve space. */
 
+/* A reboot is a common answer to a full disk, and Kubo cannot start without writing. */
 void reserve_init(struct content *content)
 {
-	atomic_init(&content->reserve.fd, -1);
+	struct disk_space disk;
+
+	if (content->data_folder && disk_space_measure(content->data_folder, &disk) &&
+	    disk.free < RESERVE_MIN)
+		reserve_release(content);
 }
 
 bool reserve_release(struct content *content)
 {
-	const int fd = atomic_exchange(&content->reserve.fd, -1);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
+	atomic_store(&content->reserve.is_held, false);
+	return content->data_folder && unlink(path_in(content->data_folder, RESERVE_FILE).s) == 0;
 }
 
 void reserve_note_need(struct content *content)
@@ -58,10 +61,11 @@ void content_renew_reserve(struct content *content)
 {
 	struct reserve *reserve = &content->reserve;
 	struct disk_space disk;
+	bool is_allocated;
 	uint64_t bytes;
 	int fd;
 
-	if (!content->data_folder || atomic_load(&reserve->fd) >= 0 || reserve_is_needed(content) ||
+	if (!content->data_folder || atomic_load(&reserve->is_held) || reserve_is_needed(content) ||
 	    clock_mono_ms() < atomic_load(&reserve->next_ms) ||
 	    !(atomic_load(&content->used) || has_records(content)) ||
 	    !disk_space_measure(content->data_folder, &disk))
@@ -70,12 +74,15 @@ void content_renew_reserve(struct content *content)
 	bytes = bytes > RESERVE_MIN ? bytes : RESERVE_MIN;
 	if (disk.free < FREE_TIMES * bytes)
 		return;
-	fd = path_unnamed(content->data_folder);
-	if (fd >= 0 && fallocate(fd, 0, 0, (off_t)bytes) == 0) {
-		atomic_store(&reserve->fd, fd);
-		return;
-	}
+	/* The flag is set first, so that a release meanwhile leads to another renewal. */
+	atomic_store(&reserve->is_held, true);
+	fd = path_open_own(path_in(content->data_folder, RESERVE_FILE).s, O_WRONLY | O_CREAT, 0600,
+			   NULL);
+	is_allocated = fd >= 0 && fallocate(fd, 0, 0, (off_t)bytes) == 0;
 	if (fd >= 0)
 		close(fd);
+	if (is_allocated)
+		return;
+	reserve_release(content);
 	atomic_store(&reserve->next_ms, clock_mono_ms() + RETRY_MS);
 }

@@ -3,11 +3,10 @@
  * folder and giving up its versions both write to the log, the store and Kubo before any block is
  * deleted, so they would fail on a disk that another program has filled.
  *
- * The reserve is a file without a name, so it ends with the process. Only a peer that has used or
- * held a folder has one.
+ * The reserve is a file that outlasts the process, since the disk can fill while pinfs is stopped.
+ * Only a peer that has used or held a folder has one.
  *
  * Threads: any thread may call the functions, with or without content.lock.
- * Ownership: struct content owns the descriptor.
  */
 #pragma once
 
@@ -18,12 +17,12 @@
 struct content;
 
 struct reserve {
-	atomic_int fd;                   /* the file, or -1 */
+	atomic_bool is_held;             /* This process has allocated the file. */
 	_Atomic int64_t needed_until_ms; /* see reserve_is_needed; a monotonic time */
 	_Atomic int64_t next_ms;         /* the earliest monotonic time of the next renewal */
 };
 
-/* Initializes content.reserve, without a file. */
+/* Releases the reserve of an earlier process if the disk is full. Call it at the start. */
 void reserve_init(struct content *content);
 
 /* Gives the reserve back to the disk, and returns whether there was one. */

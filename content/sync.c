@@ -320,7 +320,10 @@ int sync_await_room(struct content_task *task, int result)
 			       "%.400s; its disk " DISK_LACKS_INODES ": move other files away",
 			       full.msg);
 	if (!obstacle)
-		return err_set(&task->error, result, "%s: free some space there", full.msg);
+		return err_set(
+		    &task->error, result,
+		    "%.400s: free some space there; ipfs/space shows what the content takes",
+		    full.msg);
 	return err_set(&task->error, result, "%.200s, and no version can be stored: %.260s",
 		       full.msg, obstacle);
 }

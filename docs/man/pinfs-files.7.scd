@@ -712,8 +712,9 @@ what to do. These are the usual causes:
 - Kubo does not run, or cannot collect garbage without deleting other content.
 
 The command also works on a disk that another program has filled. For that, a
-running peer that has used or held a folder reserves 2 to 8 MiB on the disk of
-its data folder, in a file without a name.
+peer that has used or held a folder keeps 2 to 8 MiB in the file _reserve_ of
+its data folder. It also deletes that file if it starts on a full disk, so that
+Kubo can start there.
 
 # RIGHTS
 

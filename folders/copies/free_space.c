@@ -63,7 +63,8 @@ static int await_kubo(const struct attempt *attempt, struct err *e)
 		if (clock_mono_ms() >= until_ms)
 			return err_set(e, -EBUSY,
 				       "Kubo does not answer, so no version was given up: start it "
-				       "with %s, and repeat the command",
+				       "with %s, and repeat the command. If its disk is full, "
+				       "Kubo first needs a few MB that you free there",
 				       program_kubo_command());
 		if (!pause_briefly(attempt))
 			return refuse_shutdown(e);

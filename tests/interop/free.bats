@@ -107,14 +107,14 @@ has_freed_film() {
 	fails has_film 2 "$film"
 }
 
-@test "ipfs/free works on a full disk, just after a start without the other machine" {
+@test "ipfs/free works after a start on a full disk, without the other machine" {
 	local filler=$BATS_FILE_TMPDIR/disk/filler
 	film last
 	pinfs_stop "$(mnt 1)"
 	pinfs_stop "$(mnt 2)"
-	ours_start 2
-	wait_for 30 sh -c "ls -l /proc/$(cat "$(mnt 2).pid")/fd | grep '/#[0-9]* (deleted)'" # the reserve
 	fails cp /dev/zero "$filler"
+	ours_start 2
+	[ "$(stat -f -c %a "$filler")" -gt 0 ] # Kubo could start now.
 	rm "$(files 2)/last/film"
 	free 2 last
 	has_freed_film 2
