@@ -52,6 +52,8 @@ static int render_space(struct call *call, uint64_t ino, struct buf *out, int64_
 	r = write_progress(&state, out);
 	if (r == 0 && state.report)
 		r = usage_report_write(state.report, out);
+	if (r == 0 && state.is_outdated)
+		r = buf_str(out, "# These figures may be out of date. Again: " HOW_TO_COUNT "\n");
 	usage_report_unref(state.report);
 	return r;
 }

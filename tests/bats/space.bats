@@ -42,6 +42,11 @@ pin() {
 	wait_for 30 status_is "$1" pinned
 }
 
+# shows_count FILE: whether ipfs/space has the same count as this copy of it, and no other one runs.
+shows_count() {
+	diff -I "out of date" "$1" "$M/ipfs/space"
+}
+
 is_counting() {
 	grep '^# Counting' "$M/ipfs/space"
 }
@@ -153,7 +158,8 @@ change_something() {
 	refused "Invalid argument" bash -c 'echo 1 >"$1"' - "$M/ipfs/space"
 	why_says "echo count > ipfs/space"
 	: >"$M/ipfs/space"
-	cmp copy/space "$M/ipfs/space"
+	shows_count copy/space
+	grep "may be out of date" "$M/ipfs/space"
 	[ "$(json_value began "$M/ipfs/scrub")" = "$(json_value began copy/scrub)" ]
 	printf 'Count\r\n' | iconv -t UTF-16 >"$M/ipfs/space"
 	grep "$new" "$M/ipfs/space.all"
@@ -169,14 +175,14 @@ change_something() {
 	wait_for 10 is_counting
 	kill -INT "$writer"
 	wait_for 5 gone "$writer"
-	wait_for 5 cmp before "$M/ipfs/space"
+	wait_for 5 shows_count before
 
 	curl -s -X POST "$(api_url)/web/space/count" 3>&- &
 	client=$!
 	wait_for 10 is_counting
 	curl -s "$(api_url)/web/space" | jq -e '.counting.stage == "storing"'
 	kill "$client"
-	wait_for 10 cmp before "$M/ipfs/space"
+	wait_for 10 shows_count before
 
 	kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
 	curl -s -X POST "$(api_url)/web/space/count" | jq -e '.count.rows | any(.name == "note" and .present > 0)'
