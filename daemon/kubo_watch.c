@@ -345,14 +345,16 @@ static struct path memory_file(const struct kubo_watch *watch)
 	return path_in(watch->opt->config_folder, KUBO_MEMORY_FILE);
 }
 
-/* Returns whether it has added the problem. A disk can come and go within a period of the view. */
+/* Returns whether it has added the problem. A disk can come and go within a period of the view, and
+ * so before the memory has the path of its repository. */
 static bool report_missing_disk(const struct kubo_watch *watch, struct problems *problems)
 {
 	struct kubo_repository repository;
 	struct path target;
 
 	kubo_local_repository(watch->view.candidate.path.s, &repository);
-	if (!kubo_rules_lacks_disk(&watch->memory, &repository))
+	if (!kubo_rules_lacks_disk(&watch->memory, &repository) &&
+	    !(watch->view.is_supervised && repository.is_dangling))
 		return false;
 	kubo_local_link_target(&repository.path, &target);
 	problems_add(problems, PROBLEM_KUBO_DISK_MISSING,

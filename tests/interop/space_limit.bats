@@ -22,7 +22,7 @@ setup() {
 
 teardown() {
 	journey_log
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || at alice 'cat ~/pinfs/{health/problems,ipfs/repo.json}' || true
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || at alice 'cat ~/pinfs/{health/problems,ipfs/repo.json} ~/.ipfs-cluster/kubo-id' || true
 	stop alice
 	umount -l "$disks"/{usb,nas}{,.device} 2>/dev/null || true
 }
@@ -97,7 +97,7 @@ waits_for_disk() {
 	at alice 'ipfs config Datastore.StorageMax 1kB'
 	wait_for 40 problems_say "^Kubo's repository is full.* ipfs/space.*/run --limit auto.* ipfs/free.* ipfs/gc"
 	offers 0 0
-	at alice 'cd ~/src/pinfs'
+	at alice 'cd ~/src/pinfs; ./run --limit 10B 2>&1' | grep "^Warning: the content already takes"
 	page_open docs/space.md "The limit"
 	type_next
 	at alice '[ "$(ipfs config Datastore.StorageMax)" = 500GB ]'
