@@ -166,7 +166,7 @@ static int read_file(const struct path *repository, const struct cid *cid, uint6
 		ret->size = (uint64_t)size;
 		return 0;
 	}
-	r = kubo_disk_read(repository, cid, &ret->allocated, &n, NULL);
+	r = kubo_disk_read_unchecked(repository, cid, &ret->allocated, &n);
 	if (r < 0)
 		return r;
 	ret->data = ret->allocated;
@@ -222,9 +222,9 @@ static int mark_links(struct block_owners *owners, uint64_t codec, const struct 
 
 	while (r == 0 && (r = dag_links_next(&links, &link)) == 1) {
 		*size = add_stated(*size, link.size);
-		r = cid_from_bytes(link.cid, link.cid_len, &cid, NULL);
-		if (r == 0)
-			r = mark_block(owners, &cid, false, owner);
+		memcpy(cid.bytes, link.cid, link.cid_len);
+		cid.len = (uint16_t)link.cid_len;
+		r = mark_block(owners, &cid, false, owner);
 		if (r == 1)
 			r = push(owners, &link);
 	}

@@ -6,8 +6,9 @@
  * - A *weak* owner gets only blocks that no strong owner reaches. Mark the strong owners first.
  * - Sizes come from the files, and never from links. So a hole counts as nothing.
  *
- * The module only reads, and takes no lock. If Kubo changes the repository meanwhile, the result is
- * approximate. One thread at a time may call the functions, which wait for the disk.
+ * The module only reads, takes no lock, and checks no hash. So the result is approximate if a block
+ * is damaged, or if Kubo changes the repository meanwhile. One thread at a time may call the
+ * functions, which wait for the disk.
  */
 #pragma once
 
@@ -47,7 +48,7 @@ struct block_owners {
 	/* Any thread may read how many blocks are marked, and how many files are swept. */
 	_Atomic uint64_t n_marked, n_swept;
 	/* The links of some blocks are unknown, so the blocks below them may lack their owner. */
-	bool has_unreadable; /* Such a block is missing or damaged. */
+	bool has_unreadable; /* Such a block is missing or malformed. */
 	bool has_opaque;     /* It has a codec that types/dag_links.h does not know. */
 
 	/* The further fields are private. */

@@ -204,6 +204,12 @@ int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t
 	return 0;
 }
 
+int kubo_disk_read_unchecked(const struct path *repository, const struct cid *cid, uint8_t **ret,
+			     size_t *ret_n)
+{
+	return read_file(open_block(repository, cid, false), KUBO_BLOCK_MAX, ret, ret_n);
+}
+
 int kubo_disk_compare(const struct path *repository, const struct cid *cid, const void *data,
 		      size_t n)
 {

@@ -54,6 +54,10 @@ int kubo_disk_load(const char *repository, const char *name, json_t **ret);
 int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t **ret,
 		   size_t *ret_n, struct err *e);
 
+/* Does the same without checking the hash, for a caller to which wrong bytes do no harm. */
+int kubo_disk_read_unchecked(const struct path *repository, const struct cid *cid, uint8_t **ret,
+			     size_t *ret_n);
+
 /* Moves the file of the block @cid to the quarantine if it is damaged, and pinfs has created the
  * repository. Returns whether the file is gone. */
 bool kubo_disk_discard(const struct path *repository, const struct cid *cid);
