@@ -15,9 +15,10 @@ export function latestChanges(signal) {
 	const node = element('section', {}, element('h2', {}, 'Latest changes'), list, older);
 	let all = []; // the latest first
 	let next; // position of older ones
+	let loading = Promise.resolve();
 
 	/** @isOlder: adds the next ones at the end; otherwise, all are read again. */
-	async function load(isOlder) {
+	async function read(isOlder) {
 		const answer = await json('GET', `web/changes?${isOlder ? `limit=${4 * SHOWN}&before=${next}` : `limit=${Math.max(SHOWN, all.length)}`}`, { signal }).catch((error) => {
 			node.hidden = error.status === 403; // only some users may read the audit
 			throw error;
@@ -27,6 +28,12 @@ export function latestChanges(signal) {
 		({ next } = answer);
 		older.hidden = !next;
 		showRows(list.tBodies[0], all, ({ id }) => id, (entry) => cells(entry, answer.peername));
+	}
+
+	/** One request runs at a time, so that a slow refresh cannot take the older changes away again. */
+	function load(isOlder) {
+		loading = loading.catch(ignore).then(() => read(isOlder));
+		return loading;
 	}
 
 	addEventListener(CHANGED, () => load().catch(ignore), { signal });
