@@ -108,8 +108,8 @@ change_something() {
 	added=$(($(block_bytes) - before))
 	pin "$sharded" '{"name":"two\nlines"}'
 	leaf=$(kubo_add "twelve bytes")
-	liar=$(jq -n --arg leaf "$leaf" '{Data: {"/": {bytes: "CAE"}}, Links: [{Hash: {"/": $leaf}, Name: "a", Tsize: 9e15}]}' |
-		sed 's/9e+15/9000000000000000/' | ipfs dag put --store-codec dag-pb)
+	liar=$(printf '{"Data":{"/":{"bytes":"CAE"}},"Links":[{"Hash":{"/":"%s"},"Name":"a","Tsize":9000000000000000}]}' "$leaf" |
+		ipfs dag put --store-codec dag-pb)
 	pin "$liar"
 	direct=$(seq 200000 | ipfs add -Q --pin=false)
 	pin "$direct" '{"mode":"direct"}'
