@@ -78,8 +78,16 @@ GUARD_CLICK = '''function () {
 }'''
 
 
+def await_addresses():
+    """Chromium cancels all requests when an address becomes valid, as the IPv6 address of a new host does after a moment."""
+    end = time.monotonic() + PATIENCE_S
+    while subprocess.check_output(['ip', '-6', 'address', 'show', 'tentative']) and time.monotonic() < end:
+        time.sleep(0.1)
+
+
 class Browser:
     def __init__(self, url, profile):
+        await_addresses()
         to_browser, self.to = os.pipe()
         self.come, from_browser = os.pipe()
         flags = ['--headless=new', '--disable-gpu', '--disable-quic', '--disable-background-networking',
@@ -104,6 +112,7 @@ class Browser:
         self.session = self.ask('Target.attachToTarget', targetId=target['targetId'], flatten=True)['sessionId']
         self.ask('Page.enable')
         self.ask('Runtime.enable')
+        self.ask('Log.enable')
         self.ask('Accessibility.enable')
 
     def receive(self):
@@ -117,6 +126,8 @@ class Browser:
         message = json.loads(message)
         if message.get('method') == 'Runtime.consoleAPICalled':
             self.console += [arg.get('description', arg.get('value')) for arg in message['params']['args']]
+        if message.get('method') == 'Log.entryAdded':  # such as a request that has failed
+            self.console.append('{text} {url}'.format_map({'url': '', **message['params']['entry']}))
         if message.get('method') == 'Runtime.exceptionThrown':
             self.exceptions.append(message['params']['exceptionDetails'])
         if message.get('method') == 'Network.requestWillBeSent':
