@@ -9,12 +9,9 @@ load lib/merge
 setup_file() {
 	journey_begin
 	have_kubo || return 0
-	mkdir "$BATS_FILE_TMPDIR/disk" "$(cfg 2)"
-	mount -t tmpfs -o size=100m none "$BATS_FILE_TMPDIR/disk"
+	kubo_disk 2 100m
+	mkdir "$(cfg 2)"
 	mkdir -m 700 "$BATS_FILE_TMPDIR/disk/peer"
-	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
-	touch "$BATS_FILE_TMPDIR/disk/kubo/created-by-pinfs"
-	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo2"
 	mount --bind "$BATS_FILE_TMPDIR/disk/peer" "$(cfg 2)"
 	kubo_hosts 1 2
 	ours_init 1 "$connect_soon"

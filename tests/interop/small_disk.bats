@@ -10,11 +10,9 @@ load lib/raft
 setup_file() {
 	journey_begin
 	have_kubo || return 0
-	mkdir "$BATS_FILE_TMPDIR/disk" "$(cfg 2)"
-	mount -t tmpfs -o size=60m none "$BATS_FILE_TMPDIR/disk"
+	kubo_disk 2 60m
+	mkdir "$(cfg 2)"
 	mkdir -m 700 "$BATS_FILE_TMPDIR/disk/peer"
-	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
-	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo2"
 	mount --bind "$BATS_FILE_TMPDIR/disk/peer" "$(cfg 2)"
 	kubo_hosts 1 2
 }

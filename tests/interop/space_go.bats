@@ -9,11 +9,7 @@ load lib/merge
 setup_file() {
 	journey_begin
 	have_peers || return 0
-	mkdir "$BATS_FILE_TMPDIR/disk"
-	mount -t tmpfs -o size=1000g none "$BATS_FILE_TMPDIR/disk"
-	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
-	touch "$BATS_FILE_TMPDIR/disk/kubo/created-by-pinfs"
-	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo1"
+	kubo_disk 1 1000g
 	kubo_hosts 1 2
 	ours_init 1 "$connect_soon"
 	go_init 2 "$connect_soon"

@@ -20,6 +20,16 @@ kubo_hosts() {
 	done
 }
 
+# kubo_disk N SIZE: mounts a disk of this size at $BATS_FILE_TMPDIR/disk, with a repository for the Kubo of host N that
+# counts as created by pinfs. Call it before kubo_hosts.
+kubo_disk() {
+	mkdir "$BATS_FILE_TMPDIR/disk"
+	mount -t tmpfs -o "size=$2" none "$BATS_FILE_TMPDIR/disk"
+	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
+	touch "$BATS_FILE_TMPDIR/disk/kubo/created-by-pinfs"
+	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo$1"
+}
+
 # peers_remove N...: stops pinfs on these hosts, and removes its configuration and data.
 peers_remove() {
 	local n
