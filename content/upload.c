@@ -71,9 +71,12 @@ static int send_out(struct upload *upload)
 		    : blocking_kubo_import_begin(&upload->kubo, upload->type, upload->excludes_gc);
 
 	delay_gc(upload, true);
-	upload->is_running = r == 0;
-	if (r == 0)
+	if (r == 0) {
 		r = blocking_kubo_import_send(&upload->kubo, upload->out.data, upload->out.len);
+		if (r < 0) /* The request is over, and the client must be free for the next one. */
+			blocking_kubo_import_end(&upload->kubo, true);
+	}
+	upload->is_running = r == 0;
 	buf_reset(&upload->out);
 	return r;
 }

@@ -122,7 +122,8 @@ static void http_admit(struct http *http)
 	}
 }
 
-/* Go's message for a Unix socket; the one for TCP would name a port. */
+/* Go's message for a Unix socket; the one for TCP would name a port. A Kubo that has stopped has no
+ * socket, and callers would take -ENOENT for a block or a pin that Kubo lacks. */
 static int no_socket(const struct http_req *req, struct err *e)
 {
 	struct stat st;
@@ -131,8 +132,8 @@ static int no_socket(const struct http_req *req, struct err *e)
 	curl_easy_getinfo(req->easy, CURLINFO_OS_ERRNO, &os_error);
 	if (os_error == 0)
 		os_error = stat(req->http->socket, &st) < 0 ? errno : ECONNREFUSED;
-	return err_sys(e, (int)-os_error, "Post \"%s\": dial unix %s: connect", req->url,
-		       req->http->socket);
+	return err_set(e, -ECONNREFUSED, "Post \"%s\": dial unix %s: connect: %s", req->url,
+		       req->http->socket, strerror((int)os_error));
 }
 
 static int curl_status(struct http_req *req, CURLcode rc)

@@ -5,12 +5,12 @@ import { count } from './words.js';
 const NO_KUBO = 'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer';
 
 /** Go's words for a Kubo that cannot be reached, as ipfs-cluster-service reports them. */
-const UNREACHED = /^(?:Post|Get) "[^"]*": (?:dial tcp|i\/o timeout|EOF|unexpected EOF|connection reset)/;
+const UNREACHED = /^(?:Post|Get) "[^"]*": (?:dial tcp|dial unix|i\/o timeout|EOF|unexpected EOF|connection reset)/;
 
 /** Texts of programs for programs, in the errors of Kubo and of ipfs-cluster-service. */
 const FOREIGN_WORDS = [
 	[/IPFS error \([^)]*\)\. Code: \d+\. Message: /, 'Kubo reports: '],
-	[/(?:Post|Get) "https?:[^"]*": (?:dial tcp [^ ]+ connect: )?/g, ''],
+	[/(?:Post|Get) "https?:[^"]*": (?:dial (?:tcp [^ ]+|unix .+?:) connect: )?/g, ''],
 	[/^context canceled: /, ''],
 	[/(?<=^|: )context (?:canceled|deadline exceeded)$/, 'it took too long'],
 ];

@@ -9,6 +9,7 @@ const NO_KUBO = 'Kubo does not answer. It stores the content. To start or instal
 
 // The errors of other programs lose their technical parts.
 assert.equal(errorText(REFUSED), NO_KUBO);
+assert.equal(errorText('Post "http://localhost/api/v0/id": dial unix /home/a b/.ipfs/api.sock: connect: connection refused'), NO_KUBO);
 assert.equal(errorText('context canceled: content not found within 120 s'), 'Content not found within 120 s.');
 assert.equal(errorText('IPFS error (pin/add). Code: 500. Message: context canceled'), 'Kubo reports: it took too long.');
 

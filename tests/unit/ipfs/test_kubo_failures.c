@@ -313,6 +313,21 @@ TEST_WITH(a_refused_connection_has_an_error_text, fix_setup, fix_teardown)
 	wants(&g, -ECONNREFUSED, text);
 }
 
+TEST_WITH(a_missing_socket_is_a_refused_connection_and_no_missing_block, fix_setup, fix_teardown)
+{
+	static const char address[] = "/unix/missing/api.sock";
+	struct fix *f = *state;
+	struct got g = { 0 };
+
+	assert_int_equal(multiaddr_parse(address, strlen(address), &f->cfg.node_multiaddress, NULL),
+			 0);
+	assert_int_equal(kubo_new(&f->loop, &f->cfg, &f->kubo, NULL), 0);
+	start(f, ID, &g);
+	wants(&g, -ECONNREFUSED,
+	      "Post \"http://localhost/api/v0/id\": dial unix /missing/api.sock: connect: No such "
+	      "file or directory");
+}
+
 static const struct http_fake_step silent[] = { { FAKE_HANG } };
 
 TEST_WITH(calls_end_at_their_deadline, fix_setup, fix_teardown)
