@@ -14,6 +14,7 @@
 #include "daemon/go_raft.h"
 #include "daemon/go_store.h"
 #include "daemon/go_take.h"
+#include "daemon/kubo_socket.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/ownership.h"
@@ -329,19 +330,24 @@ static bool check_start(const struct options *options, const struct config *conf
 	return good;
 }
 
-static bool check_all(const struct options *options, const struct config *config, struct err *e)
+static bool check_all(const struct options *options, struct config *config, struct err *e)
 {
 	char *data = config_resolve_folder(config, config->store.folder),
 	     *raft = go_raft_own_folder(config);
+	char warning[KUBO_SOCKET_TEXT_MAX];
+	struct kubo_socket socket;
 	struct kubo_answer kubo;
 	bool good = data && raft;
 
 	line("ok", "configuration", config->folder);
 	line("ok", "identity", peerid_text(&config->identity.id).s);
 	warnings_each(options, config, warn, NULL);
+	if (!options->offline && kubo_socket_warning(config, warning))
+		line("warn", "access", warning);
 	good &= options->no_mount || check_fuse();
 	if (data && raft)
 		good &= check_start(options, config, data, raft, e);
+	kubo_socket_resolve(config, &socket);
 	probe_kubo(&config->kubo, &kubo);
 	line(kubo.up ? "ok" : "BAD", "Kubo", kubo.text);
 	free(data);

@@ -551,6 +551,7 @@ static int build_http(struct daemon *daemon, struct err *e)
 		.ipfsproxy = daemon->opt->offline ? NULL : &daemon->config->ipfsproxy,
 		.rights =
 		    strcmp(daemon->fs_config.http_rights, "mount") == 0 ? &daemon->rights : NULL,
+		.owner_only = daemon->fs_config.owner_only,
 		.read_only = daemon->opt->read_only,
 		.health = show_health,
 		.invitation = show_invitation,
@@ -612,6 +613,8 @@ static int start_front_ends(struct daemon *daemon, struct err *e)
 	r = build_http(daemon, e);
 	if (r < 0)
 		return r;
+	if (daemon->kubo_socket.path[0] && !daemon->opt->offline)
+		daemon->kubo_forward = kubo_forward_start(&daemon->kubo_socket);
 	return fs_start(daemon->fs, e);
 }
 
@@ -726,6 +729,7 @@ static int start(struct daemon *daemon, struct err *e)
 	r = lock_folder(daemon, e);
 	if (r < 0)
 		return r == -EBUSY ? EXIT_LOCKED : EXIT_RUNTIME;
+	kubo_socket_attach(daemon->config, &daemon->kubo_socket);
 	kubo_guard_start(daemon->config->folder, &daemon->config->kubo.node_multiaddress);
 	first_start_check_kubo(daemon->opt, daemon->config);
 	r = build(daemon, e);

@@ -11,6 +11,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/brought.h"
 #include "daemon/go_store.h"
+#include "daemon/kubo_forward.h"
 #include "daemon/kubo_watch.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
@@ -41,6 +42,8 @@ struct daemon {
 	struct store *store;
 	struct kubo *kubo;
 	struct kubo_watch *kubo_watch; /* It is NULL with -o offline. */
+	struct kubo_socket kubo_socket;
+	struct kubo_forward *kubo_forward; /* It is NULL unless the peer listens at Kubo's port. */
 	struct cluster *cluster;
 	struct folders *folders;
 	struct archive *archive;

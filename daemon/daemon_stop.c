@@ -130,6 +130,7 @@ void daemon_close(struct daemon *daemon)
 		daemon_stop(daemon);
 		uv_run(&daemon->loop, UV_RUN_DEFAULT);
 	}
+	kubo_forward_stop(daemon->kubo_forward);
 	fs_free(daemon->fs); /* files that are still open read the store */
 	folders_free(daemon->folders);
 	if (daemon->was_complete)
@@ -148,6 +149,8 @@ void daemon_close(struct daemon *daemon)
 		pthread_join(daemon->watchdog, NULL);
 	if (daemon->mounts >= 0)
 		close(daemon->mounts);
+	if (daemon->config)
+		kubo_socket_detach(daemon->config->folder, &daemon->kubo_socket);
 	lockfile_release(&daemon->lock);
 	config_free(daemon->config);
 	go_raft_close(&daemon->go.raft);

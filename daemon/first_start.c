@@ -76,7 +76,12 @@ int first_start_init(const struct options *options, struct err *e)
 	is_new = io.folder && !is_for_existing(options) &&
 		 (first_start_is_by_run() ? lacks_config(io.folder) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
-		if (io.folder && !options->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
+		const bool needs_kubo =
+		    io.folder && !options->offline && (is_new || path_has(io.folder, CONFIG_FILE));
+
+		if (needs_kubo && strcmp(question, "api") == 0)
+			kubo_tell_api(io.folder, is_new);
+		else if (needs_kubo)
 			kubo_tell_choice(io.folder, is_new, options->invitation_words);
 		free(by_default);
 		exit(EXIT_SUCCESS);

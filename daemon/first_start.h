@@ -28,8 +28,8 @@
  * the path of the configuration folder, and writes the key for Kubo's private network to a file in
  * that folder (kubo_key.h).
  *
- * If the variable is "obstacle", the process fails if kubo_tell_obstacle finds one. Any other value
- * gets the answer of kubo_tell_choice.
+ * If the variable is "obstacle", the process fails if kubo_tell_obstacle finds one. "api" gets the
+ * answer of kubo_tell_api, and any other value that of kubo_tell_choice.
  */
 int first_start_init(const struct options *options, struct err *e);
 

@@ -162,7 +162,9 @@ struct plan {
 	struct buf identity;      /* new text, or empty if the folder has an identity */
 	char *peerstore;          /* file name */
 	bool write_peerstore;
-	bool founds; /* a new raft peer, which may start a cluster */
+	bool owner_only; /* the setting in a new service.json, unless an option or variable sets it
+			  */
+	bool founds;     /* a new raft peer, which may start a cluster */
 	/* These are the texts of NEWCOMER_FILE and PRIVACY_FILE. They are empty without --join. */
 	struct buf inviter, network;
 };
@@ -226,6 +228,8 @@ static int service_make(const struct init_options *options, struct plan *plan, s
 					      .random_ports = options->random_ports,
 					      .http_rights = options->http_rights,
 					      .on_demand = options->on_demand,
+					      .owner_only = plan->owner_only,
+					      .owner_only_option = options->owner_only,
 					      .invitation = options->join
 								? options->join->invitation
 								: NULL };
@@ -331,6 +335,9 @@ static int refuse_existing(const struct init_options *options, const char *name,
 static int edit_service(const struct init_options *options, struct plan *plan, json_t *doc,
 			struct err *e)
 {
+	const char *http_rights = !options->http_rights && options->owner_only == CONFIG_ON
+				      ? "mount"
+				      : options->http_rights;
 	int r;
 
 	if (options->random_ports) {
@@ -338,12 +345,14 @@ static int edit_service(const struct init_options *options, struct plan *plan, j
 		if (r < 0)
 			return r;
 	}
-	if (options->http_rights) {
-		r = init_service_set_fuse(doc, INIT_HTTP_RIGHTS, json_string(options->http_rights),
-					  e);
+	if (http_rights) {
+		r = init_service_set_fuse(doc, INIT_HTTP_RIGHTS, json_string(http_rights), e);
 		if (r < 0)
 			return r;
 	}
+	r = init_service_set_owner_only(doc, options->owner_only, e);
+	if (r < 0)
+		return r;
 	if (options->on_demand) {
 		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
 		if (r < 0)
@@ -376,7 +385,8 @@ static int plan_edit(const struct init_options *options, struct plan *plan, stru
 	/* Old files contain the private key themselves. */
 	bool has_key = conf_get(conf_get(doc, "cluster"), "private_key");
 	bool changes = options->random_ports || options->http_rights || options->ask_secret ||
-		       options->on_demand || options->join;
+		       options->on_demand || options->join ||
+		       options->owner_only != CONFIG_UNCHANGED;
 
 	if (r < 0)
 		goto out;
@@ -411,6 +421,17 @@ out:
 	return r;
 }
 
+/* A file that --force replaces keeps the setting, so that Kubo stays where programs expect it. */
+static int plan_owner_only(const struct init_options *options, struct plan *plan, struct err *e)
+{
+	json_t *old = NULL;
+	const int r = plan->there.service ? service_load(options->folder, false, &old, e) : 0;
+
+	plan->owner_only = !old || json_is_true(conf_get(conf_get(old, "fuse"), INIT_OWNER_ONLY));
+	json_decref(old);
+	return r;
+}
+
 static int plan_make(const struct init_options *options, struct plan *plan, struct init_result *ret,
 		     struct err *e)
 {
@@ -425,6 +446,9 @@ static int plan_make(const struct init_options *options, struct plan *plan, stru
 			return r;
 	}
 	r = peers_parse(options, plan, e);
+	if (r < 0)
+		return r;
+	r = plan_owner_only(options, plan, e);
 	if (r < 0)
 		return r;
 	r = service_make(options, plan, e);

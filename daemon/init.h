@@ -51,6 +51,10 @@ struct init_options {
 	 * password may do. With NULL, a new service.json defaults to the value "mount", which gives
 	 * local users the same rights as in the mount. */
 	const char *http_rights;
+	/* The setting fuse.owner_only. Without a request, it is on for a new peer, and @force keeps
+	 * its value. CONFIG_ON also makes "mount" the default of @http_rights in an existing file.
+	 */
+	enum config_switch owner_only;
 	/* Enable the setting fuse.on_demand: the peer stores no copies of pinned content for the
 	 * cluster, and fetches content only when it is read. */
 	bool on_demand;
@@ -83,8 +87,8 @@ struct init_result {
  * If service.json exists and options->force is not set, the function does not replace that file.
  * Instead, it does these two things:
  * - It creates the identity if that is missing.
- * - It edits service.json as the options random_ports, http_rights, on_demand, join and ask_secret
- *   require.
+ * - It edits service.json as the options random_ports, http_rights, owner_only, on_demand, join and
+ *   ask_secret require.
  * If the identity exists and none of these options is set, the function fails with -EEXIST. It also
  * fails with -EEXIST if options->peers has addresses, because those need a new service.json.
  *

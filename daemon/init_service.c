@@ -159,6 +159,13 @@ int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct er
 	return set_key(doc, &conf_fuse, key, value, e);
 }
 
+int init_service_set_owner_only(json_t *doc, enum config_switch request, struct err *e)
+{
+	if (request == CONFIG_UNCHANGED)
+		return 0;
+	return set_key(doc, &conf_fuse, INIT_OWNER_ONLY, json_boolean(request == CONFIG_ON), e);
+}
+
 /* ---- the values of an invitation ---- */
 
 static json_t *secret_of(const struct invitation *invitation)
@@ -279,7 +286,8 @@ static int make_section(const struct init_service *service, const struct conf_se
 	if (schema == &conf_pebble)
 		in = json_loads(conf_pebble_default, 0, NULL);
 	if (schema == &conf_fuse) { /* an input, so that the variable overrides it */
-		in = json_pack("{sbsb}", "merge", true, "relay", true);
+		in = json_pack("{sbsbsb}", "merge", true, "relay", true, INIT_OWNER_ONLY,
+			       service->owner_only);
 		r = in ? 0 : err_sys(e, -ENOMEM, "%s", schema->path);
 	}
 	if (schema == &conf_cluster || (service->random_ports && listen_key(schema)))
@@ -314,6 +322,8 @@ int init_service_text(const struct init_service *service, struct buf *out, struc
 	ports_close(&ports);
 	if (r == 0 && service->on_demand)
 		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
+	if (r == 0)
+		r = init_service_set_owner_only(doc, service->owner_only_option, e);
 	if (r == 0 && service->invitation)
 		r = init_service_join(doc, service->invitation, true, e);
 	if (r == 0 && config_doc_text(doc, out) < 0)

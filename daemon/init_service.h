@@ -11,6 +11,7 @@
 
 #define INIT_HTTP_RIGHTS "http_rights"
 #define INIT_ON_DEMAND "on_demand"
+#define INIT_OWNER_ONLY "owner_only"
 
 struct invitation;
 
@@ -28,7 +29,9 @@ struct init_service {
 	 * defaults to "mount". */
 	const char *http_rights;
 	bool on_demand;
-	const struct invitation *invitation; /* The invitation of --join, or NULL. */
+	bool owner_only; /* The value of fuse.owner_only, unless the environment has one. */
+	enum config_switch owner_only_option; /* This overrides both. */
+	const struct invitation *invitation;  /* The invitation of --join, or NULL. */
 };
 
 /* Appends the text of a new service.json to @out. Returns 0, -EINVAL if a CLUSTER_* variable is
@@ -42,6 +45,9 @@ int init_service_ports(json_t *doc, struct err *e);
 /* Sets @key in the section "fuse" of @doc, and steals the reference to @value. Returns 0, or
  * -ENOMEM, also if @value is NULL. */
 int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct err *e);
+
+/* Sets fuse.owner_only in @doc, if there is a @request. Returns 0 or -ENOMEM. */
+int init_service_set_owner_only(json_t *doc, enum config_switch request, struct err *e);
 
 /* Copies the invitation's secret into the service.json document @doc. @is_new means that the peer
  * has never been a member of the inviting cluster. In that case, the other cluster-wide settings,

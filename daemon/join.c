@@ -307,6 +307,7 @@ static int join_cluster(struct join *join, struct err *e)
 					       join->invitation.is_raft ? CONFIG_RAFT : CONFIG_CRDT,
 					   .random_ports = options->random_ports,
 					   .http_rights = options->http_rights,
+					   .owner_only = options->owner_only,
 					   .on_demand = options->on_demand,
 					   .join = &join->plan };
 	struct init_result result;

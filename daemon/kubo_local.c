@@ -1,16 +1,24 @@
 #include "daemon/kubo_local.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "ipfs/kubo_disk.h"
+#include "util/utf8.h"
 
-#define SMALL_FILE_MAX 1024 /* bytes of the files `api` and `version` */
+#define SMALL_FILE_MAX 1024 /* bytes of the files that have an address or a version */
+#define START_FILE_MAX (64u << 10)
+#define UNIX_PREFIX "/unix"
 
 /* ---- ports ---- */
 
@@ -79,6 +87,13 @@ uid_t kubo_local_listener(unsigned port)
 	return owner != KUBO_NO_OWNER ? owner : listener_in("/proc/net/tcp6", port);
 }
 
+struct kubo_port kubo_local_next_free(struct kubo_port port)
+{
+	while (port.number < UINT16_MAX && kubo_local_listener(port.number) != KUBO_NO_OWNER)
+		port.number++;
+	return port;
+}
+
 void kubo_local_user_name(uid_t user, char ret[KUBO_USER_NAME_MAX])
 {
 	struct passwd entry, *found = NULL;
@@ -88,6 +103,76 @@ void kubo_local_user_name(uid_t user, char ret[KUBO_USER_NAME_MAX])
 		snprintf(ret, KUBO_USER_NAME_MAX, "%s", found->pw_name);
 	else
 		snprintf(ret, KUBO_USER_NAME_MAX, "%u", (unsigned)user);
+}
+
+/* ---- the socket ---- */
+
+int kubo_local_socket_path(const struct path *repository, char ret[ADDRESS_SOCKET_MAX])
+{
+	struct path folder = *repository, socket;
+	size_t n;
+
+	ret[0] = '\0';
+	if (folder.s[0] != '/') {
+		struct path working;
+
+		if (!getcwd(working.s, sizeof(working.s)))
+			return -errno;
+		folder = path_in(working.s, repository->s);
+	}
+	n = strlen(folder.s);
+	while (n > 1 && (folder.s[n - 1] == '/' || strcmp(folder.s + n - 2, "/.") == 0))
+		folder.s[--n] = '\0';
+	socket = path_in(folder.s, KUBO_SOCKET_NAME);
+	n = strlen(socket.s);
+	if (n == 0 || n >= ADDRESS_SOCKET_MAX)
+		return -ENAMETOOLONG;
+	for (size_t i = 0; i < n; i++)
+		if ((unsigned char)socket.s[i] < ' ')
+			return -EILSEQ;
+	if (!utf8_valid(socket.s, n))
+		return -EILSEQ;
+	memcpy(ret, socket.s, n + 1);
+	return 0;
+}
+
+/* Returns the path in @address if that is a socket with the name KUBO_SOCKET_NAME, or NULL. */
+static const char *socket_in(const char *address)
+{
+	if (!address || strncmp(address, UNIX_PREFIX "/", strlen(UNIX_PREFIX "/")) != 0 ||
+	    strcmp(strrchr(address, '/') + 1, KUBO_SOCKET_NAME) != 0)
+		return NULL;
+	return address + strlen(UNIX_PREFIX);
+}
+
+/* Links give a folder several paths, and the peer must use the one that Kubo has. A @stored path
+ * that leads elsewhere is from before a move of the repository, and pinfs-kubo corrects it. */
+static void set_socket(struct kubo_repository *repository, const char *stored)
+{
+	struct stat ours, theirs;
+	struct path folder;
+
+	snprintf(folder.s, sizeof(folder.s), "%.*s", (int)(strrchr(stored, '/') - stored), stored);
+	if (strlen(stored) < sizeof(repository->socket) && stat(repository->path.s, &ours) == 0 &&
+	    stat(folder.s, &theirs) == 0 && ours.st_dev == theirs.st_dev &&
+	    ours.st_ino == theirs.st_ino)
+		snprintf(repository->socket, sizeof(repository->socket), "%s", stored);
+	else
+		kubo_local_socket_path(&repository->path, repository->socket);
+}
+
+static bool has_listener(const char path[ADDRESS_SOCKET_MAX])
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	bool listens;
+
+	if (fd < 0)
+		return false;
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	listens = connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 || errno == EAGAIN;
+	close(fd);
+	return listens;
 }
 
 /* ---- repositories ---- */
@@ -111,13 +196,31 @@ static bool read_small(const struct path *repository, const char *name, struct b
 	       buf_terminate(text) == 0;
 }
 
+/* Takes the @address of the API, which may be NULL. */
+static void set_api(struct kubo_repository *repository, const char *address)
+{
+	const char *socket = repository->is_own ? socket_in(address) : NULL;
+	struct buf former = BUF_INIT(0);
+	const bool has_former =
+	    repository->is_own && read_small(&repository->path, KUBO_FORMER_API_FILE, &former);
+
+	repository->socket[0] = '\0';
+	repository->has_left_socket = has_former && !socket;
+	if (socket) {
+		set_socket(repository, socket);
+		address = former.len > 0 ? (const char *)former.data : KUBO_DEFAULT_ADDRESS;
+	}
+	repository->api = parse_port(address, address ? strcspn(address, "\n") : 0);
+	buf_deinit(&former);
+}
+
 static void read_config(struct kubo_repository *repository)
 {
 	json_t *config = kubo_disk_document(repository->path.s, "config");
 	const json_t *api = json_object_get(json_object_get(config, "Addresses"), "API");
 	const json_t *id = json_object_get(json_object_get(config, "Identity"), "PeerID");
 
-	repository->api = parse_port(json_string_value(api), json_string_length(api));
+	set_api(repository, json_string_value(api));
 	if (json_is_string(id))
 		snprintf(repository->id, sizeof(repository->id), "%s", json_string_value(id));
 	json_decref(config);
@@ -159,8 +262,42 @@ void kubo_local_repository(const char *path, struct kubo_repository *ret)
 	if (is_locked(&ret->path)) {
 		/* Kubo writes this file shortly after it has begun to listen. */
 		if (read_small(&ret->path, "api", &text))
-			ret->api = parse_port((const char *)text.data, text.len);
-		ret->runs = kubo_local_listener(ret->api.number) == geteuid();
+			set_api(ret, (const char *)text.data);
+		ret->runs = ret->socket[0] ? has_listener(ret->socket)
+					   : kubo_local_listener(ret->api.number) == geteuid();
+	}
+	buf_deinit(&text);
+}
+
+/* ---- pinfs-kubo ---- */
+
+static bool is_locked_by_script(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const bool is_taken = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+
+	if (fd >= 0)
+		close(fd);
+	return is_taken;
+}
+
+void kubo_local_start(const char *folder, struct kubo_start *ret)
+{
+	const struct path file = path_in(folder, KUBO_START_FILE);
+	struct buf text = BUF_INIT(0);
+
+	memset(ret, 0, sizeof(*ret));
+	if (is_locked_by_script(file.s) && path_read(file.s, START_FILE_MAX, &text, NULL) == 0 &&
+	    buf_terminate(&text) == 0) {
+		char *rest = (char *)text.data;
+		const char *token = strsep(&rest, "\n"), *repository = strsep(&rest, "\n");
+		const char *error = strsep(&rest, "\n");
+
+		if (rest) { /* All three lines are complete. */
+			snprintf(ret->token, sizeof(ret->token), "%s", token);
+			snprintf(ret->repository.s, sizeof(ret->repository.s), "%s", repository);
+			ret->failure = kubo_fault_describe(error);
+		}
 	}
 	buf_deinit(&text);
 }

@@ -10,19 +10,20 @@
 #include "util/clock.h"
 
 #define FILE_MAX (64u << 10)
-#define KNOWN_FORMAT "{s:s,s:I,s:s,s:b}"
 #define MEMORY_FORMAT "{s:o,s:o,s:I,s:s}"
 
 static bool unpack_known(json_t *value, struct kubo_known *ret)
 {
 	const char *id, *repository;
 	json_int_t owner;
-	int is_managed;
+	int is_managed, has_socket = false;
 
-	if (json_unpack(value, KNOWN_FORMAT, "id", &id, "owner", &owner, "repository", &repository,
-			"managed", &is_managed) < 0)
+	if (json_unpack(value, "{s:s,s:I,s:s,s:b,s?b}", "id", &id, "owner", &owner, "repository",
+			&repository, "managed", &is_managed, "socket", &has_socket) < 0)
 		return false;
-	*ret = (struct kubo_known){ .owner = (uid_t)owner, .is_managed = is_managed };
+	*ret = (struct kubo_known){ .owner = (uid_t)owner,
+				    .is_managed = is_managed,
+				    .has_socket = has_socket };
 	snprintf(ret->id, sizeof(ret->id), "%s", id);
 	snprintf(ret->repository.s, sizeof(ret->repository.s), "%s", repository);
 	return true;
@@ -63,8 +64,9 @@ int kubo_memory_load(const char *folder, struct kubo_memory *ret)
 
 static json_t *pack_known(const struct kubo_known *known)
 {
-	return json_pack(KNOWN_FORMAT, "id", known->id, "owner", (json_int_t)known->owner,
-			 "repository", known->repository.s, "managed", known->is_managed);
+	return json_pack("{s:s,s:I,s:s,s:b,s:b}", "id", known->id, "owner",
+			 (json_int_t)known->owner, "repository", known->repository.s, "managed",
+			 known->is_managed, "socket", known->has_socket);
 }
 
 int kubo_memory_save(const char *folder, const struct kubo_memory *memory, struct err *e)
@@ -85,7 +87,8 @@ int kubo_memory_save(const char *folder, const struct kubo_memory *memory, struc
 static bool known_equal(const struct kubo_known *a, const struct kubo_known *b)
 {
 	return strcmp(a->id, b->id) == 0 && a->owner == b->owner &&
-	       strcmp(a->repository.s, b->repository.s) == 0 && a->is_managed == b->is_managed;
+	       strcmp(a->repository.s, b->repository.s) == 0 && a->is_managed == b->is_managed &&
+	       a->has_socket == b->has_socket;
 }
 
 bool kubo_memory_equal(const struct kubo_memory *a, const struct kubo_memory *b)

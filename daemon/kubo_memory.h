@@ -1,5 +1,5 @@
 /*
- * What a peer remembers of its Kubo, in two files of the configuration folder. A running peer
+ * What a peer remembers of its Kubo, in files of the configuration folder. A running peer
  * writes the memory (kubo_watch.h), and the start of Kubo depends on it (kubo_rules.h).
  *
  * The functions block and have no state, so any thread may call them.
@@ -18,7 +18,12 @@
 /* This empty file says that service.json was created with KUBO_DEFAULT_ADDRESS, which nobody chose.
  * Earlier releases and ipfs-cluster-service do not write it. */
 #define KUBO_DEFAULT_FILE "kubo-by-default"
+/* This file has a port that pinfs-kubo has chosen in place of the default one, and that was stored
+ * in service.json. Only --init --owner-only writes it. */
+#define KUBO_MOVED_FILE "kubo-moved-port"
 #define KUBO_DEFAULT_ADDRESS "/ip4/127.0.0.1/tcp/5001"
+#define KUBO_DEFAULT_HOST "/ip4/127.0.0.1"
+#define KUBO_DEFAULT_PORT 5001
 #define KUBO_ADDRESS_VARIABLE "CLUSTER_IPFSHTTP_NODEMULTIADDRESS"
 
 #define KUBO_NO_OWNER ((uid_t)-1)
@@ -30,6 +35,7 @@ struct kubo_known {
 	uid_t owner;             /* The account that listens at its port, or KUBO_NO_OWNER. */
 	struct path repository;  /* It is empty if it is unknown. */
 	bool is_managed;         /* pinfs-kubo has created that repository, or has run it. */
+	bool has_socket;         /* Its API is the socket in that repository (kubo_socket.h). */
 };
 
 struct kubo_memory {

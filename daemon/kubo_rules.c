@@ -38,6 +38,8 @@ static void refresh(struct kubo_known *known, const struct kubo_known *seen)
 		known->is_managed = false;
 	}
 	known->is_managed |= seen->is_managed;
+	if (seen->repository.s[0])
+		known->has_socket = seen->has_socket;
 }
 
 void kubo_rules_remember(struct kubo_memory *memory, const struct kubo_sighting *sighting)
@@ -108,6 +110,53 @@ enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation)
 	    (situation->memory_error < 0 && !situation->repository.exists))
 		return KUBO_WAIT;
 	return situation->repository.runs ? KUBO_USE_RUNNING : KUBO_START;
+}
+
+bool kubo_rules_uses_socket(const struct kubo_access *access)
+{
+	const struct kubo_repository *repository = &access->repository;
+	const struct kubo_memory *memory = &access->memory;
+
+	if (access->is_address_chosen)
+		return false;
+	if (!repository->exists)
+		return was_at(&memory->latest, repository)
+			   ? memory->latest.has_socket
+			   : was_at(&memory->home, repository) && memory->home.has_socket;
+	return repository->socket[0] && !kubo_rules_must_wait(memory, repository) &&
+	       (access->owner_only || repository->runs || memory->home.id[0]);
+}
+
+enum kubo_opening kubo_rules_opening(const struct kubo_access *access)
+{
+	const struct kubo_repository *repository = &access->repository;
+
+	if (!access->owner_only)
+		return KUBO_OPEN_BY_SETTING;
+	if (access->is_address_chosen)
+		return KUBO_OPEN_BY_ADDRESS;
+	if ((repository->exists && !repository->is_own) ||
+	    kubo_rules_must_wait(&access->memory, repository))
+		return KUBO_OPEN_OF_USER;
+	if (kubo_rules_lacks_disk(&access->memory, repository) && !kubo_rules_uses_socket(access))
+		return KUBO_OPEN_WITHOUT_DISK;
+	if (access->socket_error < 0)
+		return KUBO_OPEN_WITHOUT_SOCKETS;
+	if (repository->exists && !repository->socket[0] &&
+	    (repository->has_left_socket || !access->has_usual_port))
+		return KUBO_OPEN_BY_EDIT;
+	return KUBO_CLOSED;
+}
+
+bool kubo_rules_places_socket(const struct kubo_access *access, bool peer_runs)
+{
+	const bool may_close = kubo_rules_opening(access) == KUBO_CLOSED;
+
+	if (!peer_runs)
+		return may_close;
+	if (access->is_awaited)
+		return may_close || access->repository.socket[0];
+	return may_close && kubo_rules_uses_socket(access);
 }
 
 enum kubo_obstacle kubo_rules_obstacle(const struct kubo_repository *repository, bool was_used,

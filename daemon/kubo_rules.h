@@ -1,9 +1,11 @@
 /*
- * Decides which Kubo a peer uses, and when pinfs-kubo starts, restarts or repairs one. kubo_tell.h
- * and kubo_watch.h collect the facts, and pinfs-kubo carries the decisions out.
+ * Decides which Kubo a peer uses, and when pinfs-kubo starts, restarts or repairs one. kubo_tell.h,
+ * kubo_socket.h and kubo_watch.h collect the facts, and pinfs-kubo carries the decisions out.
  *
  * Invariants:
  * - While the peer remembers a Kubo, no repository that it has never used is started in its place.
+ * - Only a repository that pinfs-kubo has created gets a socket, never in place of an address that
+ *   the user has chosen, and never while a peer runs that uses the port.
  * - Only a repository that pinfs-kubo has created loses its list of pins, only after Kubo has
  *   reported corruption, and only while the peer has its pinset.
  *
@@ -72,6 +74,38 @@ bool kubo_rules_avoids_port(const struct kubo_situation *situation);
 
 /* Decides what a start by pinfs-kubo does. */
 enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation);
+
+/* ---- whether Kubo's API is a port, or a socket that only the owner can use ---- */
+
+struct kubo_access {
+	bool owner_only;        /* The setting fuse.owner_only. */
+	bool is_address_chosen; /* The user has set the peer's address of Kubo. */
+	bool is_awaited;        /* A peer that runs has said that it uses the socket. */
+	bool has_usual_port;    /* pinfs-kubo may have chosen the port of @repository. */
+	int socket_error;       /* 0, or why the repository can have no socket, as -errno. */
+	struct kubo_memory memory;
+	struct kubo_repository repository;
+};
+
+/* Why the API does not get the socket. */
+enum kubo_opening {
+	KUBO_CLOSED, /* It has the socket, or gets it at the next start of Kubo and the peer. */
+	KUBO_OPEN_BY_SETTING,
+	KUBO_OPEN_BY_ADDRESS,
+	KUBO_OPEN_OF_USER,      /* The peer's Kubo has no repository of pinfs-kubo. */
+	KUBO_OPEN_WITHOUT_DISK, /* The repository is missing, and last had no socket. */
+	KUBO_OPEN_BY_EDIT,      /* The user has set Addresses.API. */
+	KUBO_OPEN_WITHOUT_SOCKETS,
+};
+
+/* Returns whether a peer that starts now uses the socket of the repository. */
+bool kubo_rules_uses_socket(const struct kubo_access *access);
+
+/* Decides where the API belongs. */
+enum kubo_opening kubo_rules_opening(const struct kubo_access *access);
+
+/* Returns whether pinfs-kubo starts Kubo with the socket. A peer that runs keeps its address. */
+bool kubo_rules_places_socket(const struct kubo_access *access, bool peer_runs);
 
 /* ---- what no further attempt to start Kubo can overcome ---- */
 

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "daemon/kubo_rules.h"
+#include "daemon/kubo_socket.h"
+#include "daemon/lockfile.h"
 #include "daemon/probe.h"
 #include "ipfs/kubo_version.h"
 #include "util/program.h"
@@ -27,13 +29,13 @@ static const char *variable(const char *name)
 
 /* ---- which Kubo is used ---- */
 
-static void collect(const struct config *config, struct kubo_port port,
-		    struct kubo_situation *situation)
+/* @config has the address that the peer would use, which may be the socket. */
+static void collect(const struct config *config, struct kubo_situation *situation)
 {
+	const struct kubo_port port = kubo_local_port(&config->kubo.node_multiaddress);
 	struct kubo_config client = config->kubo;
 	struct kubo_answer answer;
 
-	situation->is_local = port.number != 0;
 	situation->is_named = *variable(KUBO_ADDRESS_VARIABLE);
 	situation->memory_error = kubo_memory_load(config->folder, &situation->memory);
 	kubo_local_repository(NULL, &situation->repository);
@@ -48,13 +50,6 @@ static void collect(const struct config *config, struct kubo_port port,
 		situation->owner = kubo_local_listener(port.number);
 }
 
-static struct kubo_port next_free(struct kubo_port port)
-{
-	while (port.number < UINT16_MAX && kubo_local_listener(port.number) != KUBO_NO_OWNER)
-		port.number++;
-	return port;
-}
-
 /* Returns where the chosen Kubo listens, or will listen. The peer may start before it. */
 static struct kubo_port port_for(const struct kubo_situation *situation, enum kubo_choice choice,
 				 struct kubo_port configured)
@@ -65,12 +60,12 @@ static struct kubo_port port_for(const struct kubo_situation *situation, enum ku
 		return repository->api;
 	if (choice == KUBO_START && repository->api.number != 0) {
 		if (repository->is_own)
-			return next_free(repository->api);
+			return kubo_local_next_free(repository->api);
 		if (situation->memory.home.id[0] &&
 		    kubo_local_listener(repository->api.number) == KUBO_NO_OWNER)
 			return repository->api;
 	}
-	return kubo_rules_avoids_port(situation) ? next_free(configured) : configured;
+	return kubo_rules_avoids_port(situation) ? kubo_local_next_free(configured) : configured;
 }
 
 static void explain_owner(const struct kubo_situation *situation, const char *address)
@@ -116,7 +111,19 @@ static void explain_wait(const struct kubo_situation *situation, const char *fol
 		    quote_shell(file.s, word, sizeof(word)));
 }
 
-static void print_choice(const struct config *config, const char *address, bool is_new,
+static bool peer_runs(const struct config *config)
+{
+	return lockfile_holder(config->folder) != 0;
+}
+
+static const char *third_word(const struct kubo_situation *situation, bool places_socket)
+{
+	if (places_socket)
+		return " socket";
+	return kubo_rules_wants_own(situation) ? " own" : "";
+}
+
+static void print_choice(struct config *config, const char *address, bool is_new,
 			 unsigned invitation_words)
 {
 	static const char *const words[] = {
@@ -127,29 +134,47 @@ static void print_choice(const struct config *config, const char *address, bool 
 	};
 	const struct kubo_port configured = kubo_local_port(&config->kubo.node_multiaddress);
 	struct kubo_situation situation = {
+		.is_local = configured.number != 0,
 		.is_default = is_new || (strcmp(address, KUBO_DEFAULT_ADDRESS) == 0 &&
 					 path_has(config->folder, KUBO_DEFAULT_FILE)),
 	};
+	struct kubo_access access;
+	struct kubo_socket socket;
 	enum kubo_choice choice;
 	struct kubo_port port;
 
-	collect(config, configured, &situation);
+	kubo_socket_access(config, NULL, &access);
+	kubo_socket_resolve(config, &socket);
+	collect(config, &situation);
 	choice = kubo_rules_choose(&situation);
 	port = port_for(&situation, choice, configured);
 	printf("%s %s %s", situation.answers ? "up" : "down", is_new ? "new" : "kept", address);
 	if (invitation_words > 0)
 		printf(" %u", invitation_words);
 	printf("\n%s ", words[choice]);
-	if (choice == KUBO_USE_CONFIGURED ||
+	if (socket.path[0] || choice == KUBO_USE_CONFIGURED ||
 	    (choice == KUBO_WAIT && port.number == configured.number))
 		fputs(address, stdout);
+	else if (choice == KUBO_USE_RUNNING && situation.repository.socket[0])
+		printf("/unix%s", situation.repository.socket);
 	else
 		printf("%s/tcp/%u", port.host, port.number);
-	puts(kubo_rules_wants_own(&situation) ? " own" : "");
+	puts(third_word(&situation, choice == KUBO_START &&
+					kubo_rules_places_socket(&access, peer_runs(config))));
 	puts(config->folder);
 	explain_owner(&situation, address);
 	if (choice == KUBO_WAIT)
 		explain_wait(&situation, config->folder);
+}
+
+/* Loads the configuration in @folder, or the one that a start would create if it @is_new. */
+static int peek(const char *folder, bool is_new, struct config **ret, struct err *why)
+{
+	const int r = config_peek(folder, ret, why);
+
+	if (r == 0 && is_new && !*variable("CLUSTER_FUSE_OWNERONLY"))
+		(*ret)->fs.owner_only = true;
+	return r;
 }
 
 void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words)
@@ -157,12 +182,43 @@ void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words
 	struct buf address = BUF_INIT(0);
 	struct config *config;
 
-	if (config_peek(folder, &config, NULL) < 0)
+	if (peek(folder, is_new, &config, NULL) < 0)
 		return;
 	if (multiaddr_format(&config->kubo.node_multiaddress, &address) == 0 &&
 	    buf_terminate(&address) == 0)
 		print_choice(config, (const char *)address.data, is_new, invitation_words);
 	buf_deinit(&address);
+	config_free(config);
+}
+
+/* ---- where Kubo's API is ---- */
+
+void kubo_tell_api(const char *folder, bool is_new)
+{
+	char socket[ADDRESS_SOCKET_MAX], text[KUBO_SOCKET_TEXT_MAX];
+	struct kubo_access access;
+	struct err damage = { 0 };
+	struct config *config;
+	enum kubo_opening opening;
+
+	if (peek(folder, is_new, &config, &damage) < 0)
+		return;
+	if (damage.code != 0 && !is_new) { /* A typing error must not open Kubo. */
+		config_free(config);
+		return;
+	}
+	kubo_socket_access(config, NULL, &access);
+	kubo_socket_probe(&access);
+	opening = kubo_rules_opening(&access);
+	if (kubo_rules_places_socket(&access, peer_runs(config))) {
+		kubo_local_socket_path(&access.repository.path, socket);
+		puts(access.repository.socket[0] ? access.repository.socket : socket);
+	} else {
+		puts(opening == KUBO_OPEN_BY_SETTING ? "off" : "port");
+		if (opening != KUBO_OPEN_BY_SETTING && opening != KUBO_OPEN_BY_ADDRESS)
+			quote_print(stderr, "Warning: %s",
+				    kubo_socket_explain(config, &access, text));
+	}
 	config_free(config);
 }
 

@@ -2,12 +2,10 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -27,23 +25,14 @@
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define START_FILE_MAX (64u << 10)
-#define TOKEN_MAX 64
 /* At its start, Kubo converts journals of up to 8 MB to tables. */
 #define START_ROOM_BYTES (16u << 20)
-
-/* The content of KUBO_START_FILE. All fields are empty if pinfs-kubo does not run Kubo. */
-struct start {
-	char token[TOKEN_MAX];
-	struct path repository;
-	struct kubo_fault_report failure;
-};
 
 /* A period in which Kubo has neither come, gone, nor been started again. */
 struct period {
 	int64_t since_ns;
 	char id[PEERID_TEXT_MAX];
-	char token[TOKEN_MAX];
+	char token[KUBO_TOKEN_MAX];
 };
 
 /* What the peer knows about Kubo in one period. */
@@ -72,38 +61,7 @@ struct kubo_watch {
 
 /* ---- the facts ---- */
 
-static bool is_locked_by_script(const char *file)
-{
-	const int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	const bool is_locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
-
-	if (fd >= 0)
-		close(fd);
-	return is_locked;
-}
-
-static void read_start(const char *folder, struct start *ret)
-{
-	const struct path file = path_in(folder, KUBO_START_FILE);
-	struct buf text = BUF_INIT(0);
-
-	memset(ret, 0, sizeof(*ret));
-	if (is_locked_by_script(file.s) && path_read(file.s, START_FILE_MAX, &text, NULL) == 0 &&
-	    buf_terminate(&text) == 0) {
-		char *rest = (char *)text.data;
-		const char *token = strsep(&rest, "\n"), *repository = strsep(&rest, "\n");
-		const char *error = strsep(&rest, "\n");
-
-		if (rest) { /* All three lines are complete. */
-			snprintf(ret->token, sizeof(ret->token), "%s", token);
-			snprintf(ret->repository.s, sizeof(ret->repository.s), "%s", repository);
-			ret->failure = kubo_fault_describe(error);
-		}
-	}
-	buf_deinit(&text);
-}
-
-static void find_repository(const struct tracker_kubo *kubo, const struct start *start,
+static void find_repository(const struct tracker_kubo *kubo, const struct kubo_start *start,
 			    struct view *view)
 {
 	const bool has_failed = start->failure.error[0];
@@ -118,6 +76,7 @@ static void find_repository(const struct tracker_kubo *kubo, const struct start 
 	view->is_own = repository.is_own && kubo_disk_blocks(&repository.path, &blocks);
 	view->kubo.repository = repository.path;
 	view->kubo.is_managed = repository.is_own || view->is_supervised;
+	view->kubo.has_socket = repository.socket[0];
 	if (!kubo->up)
 		view->fault = start->failure;
 }
@@ -142,10 +101,10 @@ static void update_view(struct kubo_watch *watch, struct tracker_kubo *ret_kubo)
 {
 	const struct period *before = &watch->view.period;
 	struct view view = { .kubo.owner = KUBO_NO_OWNER };
-	struct start start;
+	struct kubo_start start;
 
 	tracker_kubo(cluster_tracker(watch->cluster), ret_kubo);
-	read_start(watch->opt->config_folder, &start);
+	kubo_local_start(watch->opt->config_folder, &start);
 	if (is_period_of(before, ret_kubo) && strcmp(before->token, start.token) == 0)
 		return;
 	view.period.since_ns = ret_kubo->since_ns;
@@ -280,7 +239,7 @@ static void request_cure(struct kubo_watch *watch, bool is_up)
 		.is_own = view->is_own,
 		.has_pinset = cluster_complete(watch->cluster, NULL) == 0,
 	};
-	char line[TOKEN_MAX + sizeof("rebuild \n")];
+	char line[KUBO_TOKEN_MAX + sizeof("rebuild \n")];
 	struct err e = { 0 };
 	enum kubo_cure cure = kubo_rules_cure(&ailment);
 	int r;

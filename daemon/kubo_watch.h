@@ -3,9 +3,7 @@
  * pinfs-kubo for the cures of kubo_rules.h, and reports a Kubo that is down, damaged or unexpected.
  *
  * pinfs-kubo may run as another service, so the two use files in the configuration folder:
- * - The script writes KUBO_START_FILE after each attempt to start Kubo. Its three lines are a
- *   random token, the repository, and Kubo's error, which is empty after a success. The file counts
- *   only while the script locks it with flock, because a crash leaves it behind.
+ * - The script writes KUBO_START_FILE (kubo_local.h) after each attempt to start Kubo.
  * - The peer writes "restart TOKEN" or "rebuild TOKEN" to KUBO_REQUEST_FILE. The script ignores any
  *   token but the last, so a request never affects a later start than the one that had the fault.
  *
@@ -17,7 +15,6 @@
 
 #include "types/problem.h"
 
-#define KUBO_START_FILE "kubo-start"
 #define KUBO_REQUEST_FILE "kubo-request"
 
 struct cluster;

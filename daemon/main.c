@@ -41,6 +41,7 @@ static int command_init(const struct options *options, struct err *e)
 				   .force = options->force,
 				   .random_ports = options->random_ports,
 				   .http_rights = options->http_rights,
+				   .owner_only = options->owner_only,
 				   .on_demand = options->on_demand,
 				   .ask_secret = options->custom_secret ? secret_read : NULL };
 	struct init_result res;
@@ -58,6 +59,8 @@ static int command_init(const struct options *options, struct err *e)
 	r = config_init(&io, &res, e);
 	if (r == 0)
 		first_start_report(stdout, io.folder, &res);
+	if (r == 0 && options->owner_only != CONFIG_UNCHANGED)
+		r = kubo_socket_follow_init(io.folder, e);
 	free(by_default);
 	return daemon_code_of(r);
 }

@@ -28,7 +28,7 @@ const char options_help[] =
     "                    needs no peer, no configuration and no Kubo\n"
     "  pinfs --init [--force] [--consensus crdt|raft] [--peers ADDR,...]\n"
     "        [--bootstrap ADDR]... [--custom-secret] [--randomports]\n"
-    "        [--http-rights mount|all] [-o config=DIR]\n"
+    "        [--http-rights mount|all] [--[no-]owner-only] [-o config=DIR]\n"
     "                    create the configuration folder\n"
     "  pinfs --check [-o OPTION,...] [MOUNTPOINT]\n"
     "                    check everything that a start needs\n"
@@ -66,6 +66,8 @@ const char options_help[] =
     "  --http-rights mount|all\n"
     "                    what users without a password may do over HTTP: what they may do in\n"
     "                    the mount (default), or all; an existing service.json keeps the rest\n"
+    "  --owner-only      keep other accounts out of Kubo, and pages at local names out of\n"
+    "                    HTTP, as a new configuration does; --no-owner-only undoes that\n"
     "\n"
     "Exit status: 0 success, 1 failure, 2 wrong usage, 75 folder in use, 78 wrong configuration.\n"
     "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs.json(5).\n";
@@ -82,6 +84,8 @@ enum {
 	OPT_RANDOM_PORTS,
 	OPT_CUSTOM_SECRET,
 	OPT_HTTP_RIGHTS,
+	OPT_OWNER_ONLY,
+	OPT_NO_OWNER_ONLY,
 	OPT_COMMAND /* and an enum command */
 };
 
@@ -98,6 +102,9 @@ static const struct option long_options[] = {
 	{ "randomports", no_argument, NULL, OPT_RANDOM_PORTS },
 	{ "custom-secret", no_argument, NULL, OPT_CUSTOM_SECRET },
 	{ "http-rights", required_argument, NULL, OPT_HTTP_RIGHTS },
+	{ "owner-only", no_argument, NULL, OPT_OWNER_ONLY },
+	{ "no-owner-only", no_argument, NULL, OPT_NO_OWNER_ONLY },
+	{ "o", no_argument, NULL, OPT_ON_DEMAND }, /* Releases accept this abbreviation. */
 	{ "check", no_argument, NULL, OPT_COMMAND + COMMAND_CHECK },
 	{ "export", no_argument, NULL, OPT_COMMAND + COMMAND_EXPORT },
 	{ "version", no_argument, NULL, OPT_COMMAND + COMMAND_VERSION },
@@ -375,6 +382,14 @@ static int take_flag(struct options *options, int flag, struct err *e)
 	case OPT_CUSTOM_SECRET:
 		options->for_init = "--custom-secret";
 		options->custom_secret = true;
+		return 0;
+	case OPT_OWNER_ONLY:
+		options->for_init = "--owner-only";
+		options->owner_only = CONFIG_ON;
+		return 0;
+	case OPT_NO_OWNER_ONLY:
+		options->for_init = "--no-owner-only";
+		options->owner_only = CONFIG_OFF;
 		return 0;
 	case OPT_HTTP_RIGHTS:
 		options->for_init = "--http-rights";

@@ -39,6 +39,7 @@ struct options {
 	size_t n_bootstrap;
 	bool force, random_ports, custom_secret;
 	const char *http_rights; /* The value of --http-rights, or NULL if it was not given. */
+	enum config_switch owner_only; /* --owner-only or --no-owner-only */
 	/* Some options are only valid with --init. This is the name of the last such option on the
 	 * command line, or NULL. It is used in the error message if --init is missing. */
 	const char *for_init;

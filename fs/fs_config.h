@@ -34,6 +34,9 @@ struct fs_config {
 	 * program reads it. */
 	bool on_demand;
 	bool relay; /* connect members that cannot reach each other through a common member */
+	/* Keep other accounts out of the Kubo that pinfs-kubo runs, and keep pages at local names
+	 * from using the rights of an account over HTTP. */
+	bool owner_only;
 	/* How long a system call that changes pins waits for the cluster to commit the change. If
 	 * this timeout expires, the system call fails with ETIMEDOUT. */
 	int64_t commit_deadline_ms;

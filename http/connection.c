@@ -129,6 +129,7 @@ struct http_head http_request_head(const struct http_request *rq)
 		.language = http_request_header(rq, "Accept-Language"),
 		.own_page = http_request_header(rq, "X-Pinfs-Page"),
 		.for_page = http_is_for_page(rq),
+		.distrusts_local_names = rq->front->opt.owner_only && rq->uid != CLUSTER_NO_UID,
 	};
 }
 

@@ -38,6 +38,9 @@ struct http_front_options {
 	 * without passwords, its clients have no rights. If @rights is NULL, the clients of all
 	 * interfaces without passwords may do everything. */
 	const struct rights *rights;
+	/* A page at a local name, which anybody on the network can claim, gets no rights of a Unix
+	 * user (guard.h). */
+	bool owner_only;
 	bool read_only; /* refuse all requests that change something */
 	/* Sets *ret_ready, unless it is NULL, to whether the peer accepts changes and has the whole
 	 * pinset. Adds all problems of the peer to @problems. Returns 0 or -errno. Must be

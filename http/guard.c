@@ -141,17 +141,20 @@ static enum host_kind kind_of(const char *host)
 	return strchr(name, '.') ? HOST_PUBLIC : HOST_LOCAL;
 }
 
-/* Returns whether @host is outside of public DNS, or is listed in cors_allowed_origins. "*" does
- * not count. */
-static bool is_trusted(const struct http_config *cfg, const char *host)
+/* Returns whether @host is of a kind that @head trusts, or is listed in cors_allowed_origins. "*"
+ * does not count. */
+static bool is_trusted(const struct http_config *cfg, const struct http_head *head,
+		       const char *host)
 {
+	const enum host_kind kind = kind_of(host);
+
 	for (size_t i = 0; i < cfg->cors_origins.n; i++) {
 		const char *at = strstr(cfg->cors_origins.v[i], "://");
 
 		if (at && strcasecmp(at + 3, host) == 0)
 			return true;
 	}
-	return kind_of(host) != HOST_PUBLIC;
+	return kind == HOST_FIXED || (kind == HOST_LOCAL && !head->distrusts_local_names);
 }
 
 /* Whether a browser sent the request. Scripts can change Accept-Language and, in some browsers,
@@ -203,7 +206,8 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
 	 * are allowed to read. */
 	if (cfg->credentials.n == 0 && head->host && !head->fetch_site &&
 	    (own || (reads && is_page(head) && !all_read)) &&
-	    !(is_trusted(cfg, head->host) && (!own || is_trusted(cfg, page_host(head)))))
+	    !(is_trusted(cfg, head, head->host) &&
+	      (!own || is_trusted(cfg, head, page_host(head)))))
 		return http_guard_claimable_host;
 	if (reads || own || strcmp(head->method, "OPTIONS") == 0)
 		return NULL;

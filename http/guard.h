@@ -26,6 +26,7 @@ struct http_head {
 	const char *method, *target, *host, *origin, *authorization, *fetch_site, *fetch_mode,
 	    *agent, *language, *own_page;
 	bool for_page; /* the path is below /web/, which only this peer's web page uses */
+	bool distrusts_local_names; /* names such as nas.local count like public ones */
 };
 
 enum http_auth {
@@ -55,6 +56,8 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  * Against DNS rebinding, in which another site points its own host name at this peer:
  *  - If no password is configured, a browser must send a trusted Host header. Trusted are IP
  *    addresses, names outside public DNS such as nas.local, and the hosts in cors_allowed_origins.
+ *    With head->distrusts_local_names, only the names of loopback remain of those outside public
+ *    DNS.
  *  - As an exception, a request that has the header Sec-Fetch-Site needs no trusted Host. Browsers
  *    send that header only to HTTPS URLs and to loopback hosts such as localhost. Neither allows
  *    rebinding: this peer has no TLS certificate for the other site's name, and localhost is not
@@ -70,8 +73,8 @@ extern const char http_guard_claimable_host[];
 
 /* Returns whether the request comes from a page that anybody on the local network could have
  * served: no password is configured, and the page's host name has no dot, or ends in .local, .lan,
- * .internal or .home.arpa. http_guard_site allows such a page, but it must not get the cluster
- * secret. */
+ * .internal or .home.arpa. Even where http_guard_site allows such a page, it must not get the
+ * cluster secret. */
 bool http_guard_is_claimable(const struct http_config *cfg, const struct http_head *head);
 
 /* Returns whether @origin matches an entry of cors_allowed_origins. An entry may contain one

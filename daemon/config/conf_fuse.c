@@ -25,6 +25,7 @@ static const struct conf_key keys[] = {
 	FIELD("merge", CONF_BOOL, 0, fs_config, merge),
 	FIELD("on_demand", CONF_BOOL, 0, fs_config, on_demand),
 	FIELD("relay", CONF_BOOL, 0, fs_config, relay),
+	FIELD("owner_only", CONF_BOOL, 0, fs_config, owner_only),
 	FIELD("commit_deadline", CONF_DURATION, 0, fs_config, commit_deadline_ms,
 	      .range = &deadline, .def = "\"30s\""),
 	FIELD("mount_options", CONF_STRINGS, CONF_ONE_OR_MANY, fs_config, mount_options),

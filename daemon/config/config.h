@@ -34,6 +34,13 @@ enum config_consensus {
 	CONFIG_RAFT
 };
 
+/* What an option of --init asks of a setting that is true or false. */
+enum config_switch {
+	CONFIG_UNCHANGED,
+	CONFIG_ON,
+	CONFIG_OFF
+};
+
 struct config {
 	char *folder;    /* The path of the configuration folder. */
 	char *peerstore; /* The path of the file with the addresses of known peers. */

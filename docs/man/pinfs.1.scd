@@ -154,7 +154,7 @@ files of that user.
 	*init_peerset*, and these peers create a new cluster together. To join an
 	existing one, start with *--bootstrap* instead.
 
-Without *--force*, each of the next three options changes only its own setting
+Without *--force*, each of the following options changes only its own setting
 in an existing _service.json_.
 
 *--custom-secret*
@@ -167,6 +167,14 @@ in an existing _service.json_.
 
 *--http-rights* *mount*|*all*
 	Set *fuse.http_rights*, which is *mount* in a new configuration.
+
+*--owner-only*, *--no-owner-only*
+	Turn *fuse.owner_only* on or off; see PRIVACY. It is on in a new
+	configuration, and *--force* keeps its value. Stop Kubo too before you
+	change it. *--owner-only* also sets *fuse.http_rights* to *mount* in an
+	existing file, unless *--http-rights* is given, and prints what stays open.
+	*--no-owner-only* gives Kubo its port back, and leaves *fuse.http_rights* as
+	it is.
 
 ## Mount options
 
@@ -364,6 +372,25 @@ a Kubo with the same _swarm.key_ can connect. That key is derived from
 *cluster.secret*, so an empty secret gives no privacy. *pinfs-kubo* gives a
 private repository the mode 0700, and changes no settings of repositories that
 it has not created. _docs/installing.md_ describes *pinfs-kubo* and its modes.
+
+With *fuse.owner_only*, *pinfs-kubo* puts Kubo's API at the socket _api.sock_ in
+such a repository, and gives the repository the mode 0700. _service.json_ keeps
+the default address, which then stands for that socket. The API stays a port in
+these cases:
+
+- You have set the address, in _service.json_, in a variable, or in Kubo's
+  *Addresses.API*.
+- The peer remembers another Kubo.
+- The path of the repository has over 98 bytes or is not UTF-8, or its file
+  system has no sockets. *pinfs-kubo* and *--check* then warn.
+- The peer was started before Kubo had the socket. A running peer keeps its
+  address, so Kubo gets the socket at the next start of both.
+
+While the peer uses the socket, except with *-o offline*, it listens at the port
+of 127.0.0.1 that the API had before. It passes the connections of its own user
+and of root to the socket unchanged. All other clients get the status 403,
+whatever *fuse.http_rights* says. If the port is taken, the log says so, and the
+peer runs without it.
 
 # IDLE MACHINES
 
@@ -606,6 +633,13 @@ _kubo-id_
 _kubo-by-default_
 	This file of *--init* says that no user has set Kubo's default address, so
 	*pinfs-kubo* avoids another person's Kubo there.
+
+_kubo-moved-port_
+	This file of *--owner-only* says that *pinfs-kubo*, and no user, has chosen
+	the port of Kubo in _service.json_.
+
+_kubo-socket_
+	This file exists while the peer uses Kubo's socket.
 
 _kubo-start_, _kubo-request_
 	While *pinfs-kubo* runs Kubo, these have the result of the last start, and

@@ -250,7 +250,8 @@ This section describes the connection to Kubo. The prefix is
 *node_multiaddress* = "/ip4/127.0.0.1/tcp/5001"
 	The address of Kubo begins with ip4, ip6 or dns, and continues with tcp. For
 	TLS, add _/https_, _/tls/http_ or _/tls/sni/NAME/http_. For a Unix socket,
-	write _/unix/PATH_.
+	write _/unix/PATH_. The default also stands for the socket of
+	*fuse.owner_only*, here and in *api.ipfsproxy*.
 
 	Several peers can share one Kubo. If one removes a pin that another needs,
 	that peer pins it again within seconds, or at *pin_recover_interval* if Kubo
@@ -341,6 +342,12 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	With true, the peer holds only the names with *yes* in _status/keep_. It
 	shows everything, fetches what is read, and keeps what was written on it
 	until other peers have that.
+
+*owner_only* = false (*pinfs --init* and a first start write true)
+	With true, the Kubo of *pinfs-kubo* gets a socket that other accounts cannot
+	use; see PRIVACY in *pinfs*(1). And a browser that would get the rights of
+	an account by *http_rights* is refused at local names such as _nas.local_,
+	unless *cors_allowed_origins* lists them.
 
 *relay* = false (*pinfs --init* and a first start write true)
 	With true, members that cannot reach each other connect through a member

@@ -337,8 +337,35 @@ start_upload() {
 	api POST /web/invitation -H 'Origin: http://example.com' | jq -e '.code == 403'
 }
 
-@test "without a password, a page at a name that others can claim works, but does not get the invitation" {
+@test "a page at a name that others can claim gets no rights of an account, but programs can use that name" {
 	local name
+	for name in nas.local nas.lan nas; do
+		api GET '/web/files/list?path=' -A Mozilla/5.0 -H "Host: $name:9094" |
+			jq -e '.code == 403 and (.message | test("cors_allowed_origins"))'
+		api PUT '/web/files/content?path=planted' -H "Host: $name:9094" -H "Origin: http://$name:9094" -d text |
+			jq -e '.code == 403'
+		api GET / -A Mozilla/5.0 -H "Host: $name:9094" | grep "This address is not allowed yet"
+		api GET '/web/files/list?path=' -H "Host: $name:9094" | jq -e .names
+	done
+	[ ! -e "$M/files/planted" ]
+	api GET '/web/files/list?path=' -A Mozilla/5.0 -H "Host: localhost:9094" | jq -e .names
+	api GET /id -A Mozilla/5.0 -H 'Origin: http://example.com' | jq -e .id
+
+	stage "the name is listed, or no account decides on the rights"
+	pinfs_stop "$M"
+	CLUSTER_RESTAPI_CORSALLOWEDORIGINS=http://nas:9094 pinfs_start "$M" "$C"
+	api GET '/web/files/list?path=' -A Mozilla/5.0 -H "Host: nas:9094" | jq -e .names
+	pinfs_stop "$M"
+	CLUSTER_FUSE_HTTPRIGHTS=all pinfs_start "$M" "$C"
+	api GET '/web/files/list?path=' -A Mozilla/5.0 -H "Host: nas:9094" | jq -e .names
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C"
+}
+
+@test "without a password and fuse.owner_only, such a page works, but does not get the invitation" {
+	local name
+	pinfs_stop "$M"
+	CLUSTER_FUSE_OWNERONLY=false pinfs_start "$M" "$C"
 	for name in nas.local nas.lan nas; do
 		api POST /web/invitation -H "Host: $name:9094" -H "Origin: http://$name:9094" |
 			jq -e '.code == 403 and (.message | test("IP address"))'

@@ -449,7 +449,7 @@ runs_for() {
 	grep "^To migrate it, run: $programs/ipfs daemon --migrate" "$log"
 }
 
-@test "a new repository gets free ports, and pinfs keeps the address" {
+@test "a new repository without a socket gets free ports, and pinfs keeps the address" {
 	real_kubo
 	local port
 	for port in 5001 4001 8080; do
@@ -457,7 +457,7 @@ runs_for() {
 		echo $! >"$BATS_FILE_TMPDIR/port$port.pid"
 		wait_for 10 curl -s "http://127.0.0.1:$port"
 	done
-	run_both
+	CLUSTER_FUSE_OWNERONLY=false run_both
 	pins_content
 	stop_both
 	[ "$(kubo_address)" = /ip4/127.0.0.1/tcp/5002 ]
@@ -526,8 +526,16 @@ other_kubo() {
 	real_kubo
 	other_kubo
 	run_both
+	pins_content
 	stop_both
 	grep "^The Kubo at /ip4/127.0.0.1/tcp/5001 belongs to the user other, and is not used" "$log"
+	[ "$(kubo_address)" = /ip4/127.0.0.1/tcp/5001 ] # It stands for the socket.
+
+	stage "without a socket, Kubo gets the next port"
+	export CLUSTER_FUSE_OWNERONLY=false
+	rm -r "$HOME/.ipfs" "$HOME/.ipfs-cluster" "$HOME/.local/share/pinfs/repository"
+	run_both
+	stop_both
 	[ "$(kubo_address)" = /ip4/127.0.0.1/tcp/5002 ]
 
 	stage "the default address of --init is no choice of the user"
@@ -595,6 +603,7 @@ refuses_other() {
 # bats test_tags=root
 @test "the Kubo of another user that takes the port later gets no content" {
 	skip_without_kubo
+	export CLUSTER_FUSE_OWNERONLY=false # A peer with a socket does not use the port.
 	printf '#!/bin/sh\n[ "$*" != "daemon --migrate" ] && exec "%s" "$@"\n' "$peers_bin/ipfs" >"$programs/ipfs"
 	chmod +x "$programs/ipfs"
 	run_both

@@ -36,7 +36,7 @@ old_repository() {
 	"$script" prepare /ip4/127.0.0.1/tcp/5001
 	rm "$repository"/{swarm.key,keys-by-pinfs}
 	old_access
-	pinfs --init
+	pinfs --init --no-owner-only
 }
 
 default_gateway=/ip4/127.0.0.1/tcp/8080

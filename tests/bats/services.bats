@@ -224,6 +224,39 @@ damaged_list_of_pins() {
 	unit_has "$peer" ActiveState active
 }
 
+# port_answers UID STATUS: Kubo's port answers that user with this status.
+port_answers() {
+	[ "$(machine_run setpriv --reuid "$1" curl -sm 20 -o /dev/null -w '%{http_code}' -X POST 127.0.0.1:5001/api/v0/id)" = "$2" ]
+}
+
+# opts_out_and_in system|user
+opts_out_and_in() {
+	first_boot "$1"
+	port_answers 1000 200
+	port_answers 1001 403
+	ctl stop "$peer" "$kubo"
+	alice 'PATH+=:~/.local/bin; pinfs --init --no-owner-only'
+	ctl start "$peer" "$kubo"
+	stores open
+	port_answers 1001 200
+	ctl stop "$peer" "$kubo"
+	alice 'PATH+=:~/.local/bin; pinfs --init --owner-only'
+	ctl start "$peer" # Kubo gets its socket in this order too.
+	ctl start "$kubo"
+	stores closed
+	port_answers 1000 200
+	port_answers 1001 403
+}
+
+@test "the units of the system keep other accounts out of Kubo, unless the user opts out" {
+	opts_out_and_in system
+}
+
+# bats test_tags=extended
+@test "the units of ./run --install keep other accounts out of Kubo, unless the user opts out" {
+	opts_out_and_in user
+}
+
 @test "the units of the system wait for a system's Kubo that is late at boot" {
 	late_system_kubo system
 }

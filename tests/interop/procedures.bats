@@ -332,14 +332,18 @@ as_neighbour() {
 	on 1 "${becoming[@]}" "$@"
 }
 
-@test "with the password of the manual, other users cannot read the content, and the mode can still be changed" {
+@test "other users can read the content only after opting out, and not with the password of the manual" {
 	local cid
 	start alice ./run ''
 	at alice 'mkdir ~/pinfs/files/taxes; echo account-4711 >~/pinfs/files/taxes/bank; sync ~/pinfs/files/'
 	cid=$(at alice 'jq -r .cid ~/pinfs/by-name/taxes/*.json')
+	fails as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
+	stop alice
+	at alice 'cd ~/src/pinfs; ./run --init --no-owner-only'
+	start alice ./run 'Kubo is private...'
 	as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
 	stop alice
-	at alice "$(sed -n '/^### Keep other users out of Kubo/,/^### The/ s/^\$ //p' "$project/docs/installing.md")"
+	at alice "$(sed -n '/^### Give Kubo a password/,/^### The/ s/^\$ //p' "$project/docs/installing.md")"
 	start alice ./run 'Kubo is private...'
 	at alice 'echo later >~/pinfs/files/taxes/later; sync ~/pinfs/files/'
 	as_neighbour ls "$(home alice)"

@@ -57,6 +57,33 @@ static unsigned files(const char *folder)
 	return n;
 }
 
+static bool is_owner_only_after(const char *folder, bool force, enum config_switch request)
+{
+	const struct init_options options = { .folder = folder,
+					      .force = force,
+					      .owner_only = request };
+	struct init_result result;
+	struct config *config;
+	bool is_on;
+
+	assert_int_equal(config_init(&options, &result, NULL), 0);
+	assert_int_equal(config_load(folder, &config, NULL), 0);
+	is_on = config->fs.owner_only;
+	config_free(config);
+	return is_on;
+}
+
+static void force_keeps_owner_only_unless_an_option_changes_it(void **state)
+{
+	assert_true(is_owner_only_after(*state, false, CONFIG_UNCHANGED));
+	assert_true(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
+	assert_false(is_owner_only_after(*state, false, CONFIG_OFF));
+	assert_false(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
+	assert_true(is_owner_only_after(*state, true, CONFIG_ON));
+	folder_put(*state, CONFIG_FILE, "{\"cluster\": {}, \"consensus\": {\"crdt\": {}}}");
+	assert_false(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
+}
+
 static void force_replaces_the_configuration_and_keeps_the_old_one(void **state)
 {
 	char *old = make_first(*state), *identity = folder_get(*state, CONFIG_IDENTITY_FILE), *new;
@@ -223,6 +250,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		IN_FOLDER(force_replaces_the_configuration_and_keeps_the_old_one),
 		IN_FOLDER(force_with_peers_keeps_the_old_peerstore),
+		IN_FOLDER(force_keeps_owner_only_unless_an_option_changes_it),
 		IN_FOLDER(what_is_kept_within_one_second_has_names_of_its_own),
 		IN_FOLDER(force_needs_nothing_to_replace),
 		IN_FOLDER(a_peerstore_is_not_replaced_without_force),

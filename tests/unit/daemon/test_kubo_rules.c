@@ -45,6 +45,81 @@ TEST(a_dangling_link_is_a_missing_disk_unless_the_content_is_elsewhere)
 	assert_false(kubo_rules_lacks_disk(&situation.memory, &situation.repository));
 }
 
+/* A new installation whose Kubo has not got its socket yet. */
+static struct kubo_access new_installation(void)
+{
+	return (struct kubo_access){ .owner_only = true,
+				     .has_usual_port = true,
+				     .repository = own_repository };
+}
+
+TEST(only_an_untouched_repository_of_pinfs_gets_the_socket)
+{
+	struct kubo_access access = new_installation();
+
+	assert_int_equal(KUBO_CLOSED, kubo_rules_opening(&access));
+	access.repository.has_left_socket = true;
+	assert_int_equal(KUBO_OPEN_BY_EDIT, kubo_rules_opening(&access));
+	access = new_installation();
+	access.has_usual_port = false;
+	assert_int_equal(KUBO_OPEN_BY_EDIT, kubo_rules_opening(&access));
+	access.socket_error = -EOPNOTSUPP;
+	assert_int_equal(KUBO_OPEN_WITHOUT_SOCKETS, kubo_rules_opening(&access));
+	access.repository.is_own = false;
+	assert_int_equal(KUBO_OPEN_OF_USER, kubo_rules_opening(&access));
+	access.is_address_chosen = true;
+	assert_int_equal(KUBO_OPEN_BY_ADDRESS, kubo_rules_opening(&access));
+	access.owner_only = false;
+	assert_int_equal(KUBO_OPEN_BY_SETTING, kubo_rules_opening(&access));
+}
+
+TEST(a_peer_that_remembers_another_kubo_or_has_a_chosen_address_ignores_the_socket)
+{
+	struct kubo_access access = new_installation();
+
+	strcpy(access.repository.socket, "/ipfs/api.sock");
+	assert_true(kubo_rules_uses_socket(&access));
+	access.owner_only = false; /* A peer that is taken over may use any Kubo at the port. */
+	assert_false(kubo_rules_uses_socket(&access));
+	access.memory.home = own;
+	assert_true(kubo_rules_uses_socket(&access));
+	access.is_address_chosen = true;
+	assert_false(kubo_rules_uses_socket(&access));
+	access.is_address_chosen = false;
+	access.owner_only = access.repository.runs = true;
+	access.memory.home = of_service;
+	assert_false(kubo_rules_uses_socket(&access));
+	assert_int_equal(KUBO_OPEN_OF_USER, kubo_rules_opening(&access));
+}
+
+TEST(a_peer_waits_for_a_missing_disk_where_its_kubo_has_last_answered)
+{
+	struct kubo_access access = { .owner_only = true, .repository.path = { "/ipfs" } };
+	struct kubo_sighting sighting = { .kubo = own };
+
+	kubo_rules_remember(&access.memory, &sighting);
+	assert_false(kubo_rules_uses_socket(&access));
+	assert_false(kubo_rules_places_socket(&access, false));
+	sighting.kubo.has_socket = true;
+	kubo_rules_remember(&access.memory, &sighting);
+	assert_true(kubo_rules_uses_socket(&access));
+	assert_true(kubo_rules_places_socket(&access, false));
+}
+
+TEST(the_api_stays_where_a_running_peer_expects_it)
+{
+	struct kubo_access access = new_installation();
+
+	assert_true(kubo_rules_places_socket(&access, false));
+	assert_false(kubo_rules_places_socket(&access, true));
+	access.is_awaited = true;
+	assert_true(kubo_rules_places_socket(&access, true));
+	strcpy(access.repository.socket, "/ipfs/api.sock");
+	access.owner_only = false;
+	assert_true(kubo_rules_places_socket(&access, true));
+	assert_false(kubo_rules_places_socket(&access, false));
+}
+
 TEST(a_peer_waits_for_its_kubo_and_uses_a_replacement_that_answers)
 {
 	struct kubo_situation situation = bare_machine();

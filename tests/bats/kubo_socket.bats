@@ -1,0 +1,341 @@
+#!/usr/bin/env bats
+# Who can use the Kubo of pinfs-kubo: "Keep other users out of Kubo" in docs/installing.md, and PRIVACY in pinfs(1).
+# bats file_tags=asan,tsan,long
+load lib/common
+
+setup() {
+	skip_without_kubo
+	export HOME="$BATS_TEST_TMPDIR/h é" # It is short enough for a socket.
+	log=$BATS_TEST_TMPDIR/log repository=$HOME/.ipfs folder=$HOME/.ipfs-cluster script=$project/packages/pinfs-kubo
+	mkdir -p "$HOME" "$BATS_TEST_TMPDIR/bin"
+	ln -s "$PINFS" "$BATS_TEST_TMPDIR/bin/pinfs"
+	PATH=$BATS_TEST_TMPDIR/bin:$peers_bin:$PATH
+}
+
+teardown() {
+	local file
+	journey_log
+	tail -n 30 "$log" "$log".*.log 2>/dev/null || true
+	for file in "$log".*pid; do
+		[ ! -e "$file" ] || stop_pid "$(<"$file")"
+	done
+}
+
+# run_both [SCRIPT PINFS]: runs pinfs and Kubo as ./run does.
+run_both() {
+	PINFS_CREATE=1 "${1:-$script}" run "${2:-$PINFS}" -f </dev/null >"$log" 2>&1 3>&- &
+	echo $! >"$log.pid"
+	wait_for 60 test -e "$HOME/pinfs/README"
+}
+
+# start NAME COMMAND...: runs the command in the background.
+start() {
+	: >"$log.$1.log" # The caller must not read the log of an earlier start.
+	"${@:2}" </dev/null >"$log.$1.log" 2>&1 3>&- &
+	echo $! >"$log.$1.pid"
+}
+
+start_kubo() {
+	start kubo "$script"
+	wait_for 60 grep "^Kubo is private" "$log.kubo.log"
+}
+
+start_pinfs() {
+	start pinfs "$PINFS" -f
+	wait_for 60 test -e "$HOME/pinfs/README"
+}
+
+# stop [NAME]
+stop() {
+	local file=$log.${1:+$1.}pid
+	stop_pid "$(<"$file")"
+	rm "$file"
+}
+
+# stores: the peer stores a new file in Kubo, and still has the earlier ones.
+stores() {
+	mkdir -p "$HOME/pinfs/files/notes"
+	date +%N | tee -a "$BATS_TEST_TMPDIR/lines" >>"$HOME/pinfs/files/notes/lines"
+	wait_for 60 sync "$HOME/pinfs/files/notes"
+	ipfs cat "$(awk '$3 == "notes" { print $2 }' "$HOME/pinfs/status/copies")/lines" | cmp - "$BATS_TEST_TMPDIR/lines"
+}
+
+has_socket() {
+	[[ $(<"$repository/api") == /unix/*/api.sock ]]
+}
+
+# has_port PORT
+has_port() {
+	[ "$(<"$repository/api")" = "/ip4/127.0.0.1/tcp/$1" ]
+}
+
+# rpc PORT COMMAND [OPTIONS OF CURL]
+rpc() {
+	curl -sfm 60 -X POST "http://127.0.0.1:$1/api/v0/$2" "${@:3}"
+}
+
+# other_rpc PORT COMMAND: prints the status with which that port answers another account.
+other_rpc() {
+	as other curl -sm 20 -o /dev/null -w '%{http_code}' -X POST "http://127.0.0.1:$1/api/v0/$2"
+}
+
+is_checked_without_warning() {
+	run -0 "$PINFS" --check
+	[[ $output != *warn* ]]
+}
+
+# warns TEXT: --check has a warning with this text.
+warns() {
+	run "$PINFS" --check
+	[[ $output == *"warn  access: "*"$1"* ]]
+}
+
+@test "in a new installation, Kubo's API is a socket, and the owner's programs keep the port while pinfs runs" {
+	local cid big=$BATS_TEST_TMPDIR/big
+	run_both
+	stores
+	has_socket
+	[ "$(stat -c %a "$repository")" = 700 ]
+	jq -e '.fuse.owner_only and .ipfs_connector.ipfshttp.node_multiaddress == "/ip4/127.0.0.1/tcp/5001"
+		and .api.restapi.cors_allowed_origins == ["*"]' "$folder/service.json"
+	is_checked_without_warning
+
+	stage "large transfers in both directions, and the proxy"
+	head -c 20M /dev/urandom >"$big"
+	cid=$(rpc 5001 'add?quieter=true' -F "file=@$big" | jq -r .Hash)
+	rpc 5001 "cat?arg=$cid" | cmp - "$big"
+	ipfs --api /ip4/127.0.0.1/tcp/5001 cat "$cid" | cmp - "$big"
+	[ ! -e "$HOME/pinfs/pins/$cid.json" ]
+	rpc 9095 version
+
+	stage "a client that hangs up, and one that reads nothing, disturb neither others nor the stop"
+	rpc 5001 "cat?arg=$cid" | head -c 1 >/dev/null
+	exec 4<>/dev/tcp/127.0.0.1/5001
+	printf 'POST /api/v0/cat?arg=%s HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n' "$cid" >&4
+	rpc 5001 id
+
+	stage "Kubo crashes, and leaves its socket behind"
+	kill -KILL "$(pgrep -x -P "$(<"$log.pid")" ipfs)"
+	wait_for 60 grep "^Kubo has crashed" "$log"
+	wait_for 60 rpc 5001 id
+	stores
+	stop
+	exec 4>&-
+	fails rpc 5001 id
+
+	stage "the home folder moves"
+	mv "$HOME" "$BATS_TEST_TMPDIR/moved"
+	HOME=$BATS_TEST_TMPDIR/moved repository=$BATS_TEST_TMPDIR/moved/.ipfs
+	run_both
+	stores
+	[ "$(<"$repository/api")" = "/unix$repository/api.sock" ]
+}
+
+@test "plain pinfs finds the socket, also before Kubo has started, and without the IPFS_PATH of the services" {
+	repository=$HOME/elsewhere
+	"$PINFS" --init
+	IPFS_PATH=$repository start_kubo
+	has_socket
+	start_pinfs
+	IPFS_PATH=$repository stores
+	stop pinfs
+	stop kubo
+	start_pinfs
+	wait_for 20 grep "dial unix $repository/api.sock" "$HOME/pinfs/health/problems"
+	IPFS_PATH=$repository start_kubo
+	IPFS_PATH=$repository stores
+	has_socket
+
+	stage "a stopped Kubo has no socket, and changes wait for it"
+	stop kubo
+	echo waiting >"$HOME/pinfs/files/waiting"
+	wait_for 20 grep "files/waiting is not stored .* No such file" "$log.pinfs.log"
+	IPFS_PATH=$repository start_kubo
+	wait_for 60 sync "$HOME/pinfs/files/waiting"
+
+	stage "the repository is replaced while the peer runs"
+	stop kubo
+	rm -r "$repository" "$HOME/.local/share/pinfs/repository" "$folder/kubo-id"
+	IPFS_PATH=$repository start_kubo
+	has_socket
+	wait_for 60 jq -e --arg id "$(jq -r .Identity.PeerID "$repository/config")" '.up and .id == $id' "$HOME/pinfs/ipfs/id.json"
+}
+
+@test "a peer that was started before its first Kubo keeps the port until the next start of both" {
+	"$PINFS" --init
+	start_pinfs
+	start_kubo
+	stores
+	has_port 5001
+	grep "^Warning: other accounts .* until it gets its socket" "$log.kubo.log"
+	warns "until it gets its socket"
+	stop pinfs
+	stop kubo
+	run_both
+	stores
+	has_socket
+
+	stage "a typing error in service.json does not open the port"
+	stop
+	echo , >>"$folder/service.json"
+	start_kubo
+	has_socket
+}
+
+@test "an installation of 0.3.0 stays as it is, opts in with one command, and can opt out or go back" {
+	local old old_script=$BATS_TEST_TMPDIR/pinfs-kubo
+	skip_without_release 32364e88
+	old=$(release_program 32364e88)
+	git -c 'safe.directory=*' -C "$project" show 32364e88:packages/pinfs-kubo >"$old_script"
+	chmod +x "$old_script"
+	run_both "$old_script" "$old"
+	stores
+	stop
+	run_both
+	stores
+	has_port 5001
+	warns "--init --owner-only"
+	run -75 "$PINFS" --init --owner-only
+	stop
+
+	stage "opting in"
+	config_set "$folder" '.fuse.http_rights = "all"'
+	run -0 "$PINFS" --init --owner-only
+	[[ $output == *"previous version is kept"*"Kubo must restart too"* && $output != *"still open"* ]]
+	jq -e '.fuse.http_rights == "mount" and .api.restapi.cors_allowed_origins == ["*"]' "$folder/service.json"
+	run_both
+	stores
+	has_socket
+	rpc 5001 id
+	stop
+
+	stage "./run of 0.3.0 works with the socket"
+	run_both "$old_script" "$old"
+	stores
+	stop
+
+	stage "after opting out, its pinfs and a Kubo of the user find each other"
+	run -0 "$PINFS" --init --no-owner-only
+	[[ $output == *"at port 5001 again"* ]]
+	start kubo ipfs daemon
+	wait_for 60 rpc 5001 id
+	PINFS=$old start_pinfs
+	stores
+	stop pinfs
+	stop kubo
+
+	stage "the variable opts in and out for one start"
+	CLUSTER_FUSE_OWNERONLY=true run_both
+	has_socket
+	stop
+	run_both
+	stores
+	has_port 5001
+}
+
+@test "an address that the user has set in Kubo stays, until the advised command replaces it" {
+	run_both
+	stores
+	stop
+	ipfs config Addresses.API /ip4/127.0.0.1/tcp/5002
+	run_both
+	stores
+	has_port 5002
+	fails rpc 5001 id
+	stop
+	warns "Addresses.API stays"
+	run -0 "$PINFS" --init --owner-only
+	eval "${output##*run: }"
+	run_both
+	stores
+	has_socket
+}
+
+@test "a repository of the user, and a Kubo whose address the user has set, keep their ports" {
+	kubo_repo "$repository" 127.0.0.1 5001
+	unset IPFS_PATH
+	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
+	run_both
+	stores
+	stop
+	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
+	run -0 "$PINFS" --init --owner-only
+	[[ $output == *"still open: pinfs changes nothing in a Kubo that it has not set up"* ]]
+
+	rm -r "$repository" "$folder" "$HOME/.local/share/pinfs/repository" "$BATS_TEST_TMPDIR/lines"
+	CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/ip4/127.0.0.1/tcp/5002 "$PINFS" --init
+	run_both
+	stores
+	has_port 5002
+}
+
+@test "if the path is too long for a socket, Kubo has the port, and the start and --check say so" {
+	printf -v repository '%s/%0100d' "$BATS_TEST_TMPDIR" 0
+	export IPFS_PATH=$repository
+	run_both
+	stores
+	has_port 5001
+	grep "^Warning: the repository .* cannot have a socket, because its path is longer than 98 bytes" "$log"
+	warns "cannot have a socket"
+}
+
+# run_as USER: runs pinfs and Kubo for this user, with a home folder of this test, and stores a file.
+run_as() {
+	local -a becoming
+	local home=$BATS_TEST_TMPDIR/$1
+	chmod a+x "$BATS_RUN_TMPDIR" "${BATS_TEST_TMPDIR%/*}" "$BATS_TEST_TMPDIR"
+	install -d -o "$1" "$home"
+	becoming "$1"
+	becoming+=(env HOME="$home")
+	[ "$1" = user ] || [ -e "$home/.ipfs-cluster" ] || "${becoming[@]}" "$PINFS" --init --randomports
+	start "$1" "${becoming[@]}" PINFS_CREATE=1 "$script" run "$PINFS" -f
+	wait_for 60 "${becoming[@]}" test -e "$home/pinfs/README"
+	"${becoming[@]}" mkdir "$home/pinfs/files/folder$RANDOM"
+	wait_for 60 "${becoming[@]}" sync "$home/pinfs/files/"
+}
+
+# bats test_tags=root
+@test "the port admits only the owner and root, whatever http_rights says, and two users each get their own" {
+	local id
+	CLUSTER_FUSE_HTTPRIGHTS=all run_as user
+	id=$(jq -r .Identity.PeerID "$BATS_TEST_TMPDIR/user/.ipfs/config")
+	[ "$(as user curl -sfm 20 -X POST http://127.0.0.1:5001/api/v0/id | jq -r .ID)" = "$id" ]
+	[ "$(rpc 5001 id | jq -r .ID)" = "$id" ]
+	[ "$(other_rpc 5001 id)" = 403 ]
+	[ "$(other_rpc 5001 shutdown)" = 403 ]
+	fails as other curl -sm 20 --unix-socket "$BATS_TEST_TMPDIR/user/.ipfs/api.sock" -X POST http://localhost/api/v0/id
+
+	stage "idle connections of another account keep nobody out"
+	as other bash -c 'for _ in {1..40}; do exec {fd}<>/dev/tcp/127.0.0.1/5001; done; curl -sm 20 127.0.0.1:5001' |
+		grep "only its owner and root"
+	rpc 5001 id
+
+	stage "the second user"
+	run_as other
+	[ "$(other_rpc 5002 id)" = 200 ]
+	[ "$(rpc 5002 id | jq -r .ID)" != "$id" ]
+	fails as user curl -sfm 20 -X POST http://127.0.0.1:5002/api/v0/id
+
+	stage "a port that is taken is only logged"
+	stop user
+	stop other
+	echo /ip4/127.0.0.1/tcp/5001 >"$BATS_TEST_TMPDIR/other/.ipfs/api-before-pinfs"
+	run_as other
+	run_as user
+	grep "cannot offer Kubo's API at port 5001" "$log.user.log"
+}
+
+# bats test_tags=root
+@test "a second user whose configuration has the next port opts in too, and keeps that port" {
+	local home=$BATS_TEST_TMPDIR/other
+	run_as user
+	CLUSTER_FUSE_OWNERONLY=false run_as other
+	stop other
+	config_set "$home/.ipfs-cluster" '(.ipfs_connector.ipfshttp, .api.ipfsproxy).node_multiaddress = "/ip4/127.0.0.1/tcp/5002"'
+	chown other "$home/.ipfs-cluster/service.json"
+	as other env HOME="$home" "$PINFS" --init --owner-only
+	run_as other
+	repository=$home/.ipfs has_socket
+	[ "$(other_rpc 5002 id)" = 200 ]
+	fails as user curl -sfm 20 -X POST http://127.0.0.1:5002/api/v0/id
+}
