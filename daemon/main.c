@@ -15,6 +15,8 @@
 #include "daemon/first_start.h"
 #include "daemon/init.h"
 #include "daemon/join.h"
+#include "daemon/kubo_socket.h"
+#include "daemon/kubo_waiter.h"
 #include "daemon/mountpoint.h"
 #include "daemon/ownership.h"
 #include "daemon/process.h"
@@ -255,6 +257,11 @@ int main(int argc, char **argv)
 	if (argc == 2 && strcmp(argv[0], FS_NOTIFIER_PROGRAM) == 0) {
 		close_inherited(-1);
 		fs_run_notifier(argv[1]);
+	}
+	if (argc > 0 && strcmp(argv[0], KUBO_WAITER_PROGRAM) == 0) {
+		close_inherited(-1);
+		kubo_waiter_run(argc - 1, argv + 1);
+		return EXIT_OK;
 	}
 	open_standard_streams();
 	env_clean();

@@ -404,7 +404,8 @@ this work still writes:
 
 After ten seconds without a change or use, the peer does its periodic work only
 every ten seconds, and so notices a crash of Kubo later. In raft mode, it still
-wakes up over ten times a second.
+wakes up over ten times a second. *pinfs-kubo* sleeps until its process
+*kubo-waiter* reports a change.
 
 # SIGNALS
 

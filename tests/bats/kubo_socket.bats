@@ -279,6 +279,22 @@ warns() {
 	warns "cannot have a socket"
 }
 
+@test "pinfs-kubo sleeps while nothing happens, and still notices a new mode, a crash and the end of pinfs" {
+	local script_pid
+	run_both
+	script_pid=$(<"$log.pid")
+	wait_for 60 pgrep -x -P "$script_pid" kubo-waiter
+	"$script" public
+	grep "^Restarting Kubo" "$log"
+	wait_for 60 pgrep -x -P "$script_pid" kubo-waiter
+	kill -KILL "$(pgrep -x -P "$script_pid" ipfs)"
+	wait_for 10 grep "^Kubo has crashed" "$log"
+	wait_for 60 pgrep -x -P "$script_pid" kubo-waiter
+	fusermount3 -u "$HOME/pinfs"
+	wait_for 15 gone "$script_pid"
+	fails pgrep -x 'kubo-waiter|ipfs'
+}
+
 # run_as USER: runs pinfs and Kubo for this user, with a home folder of this test, and stores a file.
 run_as() {
 	local -a becoming
