@@ -404,7 +404,7 @@ strangers_counted() {
 	wait_for 20 grep -F "compare cluster.secret" "$(mnt 4)/health/problems"
 	! grep -F "compare cluster.secret" "$(mnt 2)/health/problems" || false
 	wait_for 10 strangers_counted 2
-	wait_for 20 grep -F "not connected to any of the 1 other trusted peers" "$(mnt 4)/health/problems"
+	wait_for 20 grep "^the other machines may be off: .* not connected to any of the 1 other trusted peers" "$(mnt 4)/health/problems"
 	pinfs_stop "$(mnt 4)"
 }
 

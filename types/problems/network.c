@@ -62,10 +62,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 	},
 	[PROBLEM_NOT_CONNECTED] = {
 		"not_connected", SEVERITY_ERROR,
-		"not connected to any of the {peer_count} other trusted peers: changes are "
-		"neither sent nor received",
+		"the other machines may be off: this peer is not connected to any of the "
+		"{peer_count} other trusted peers, so changes are neither sent nor received",
 		{ { "; ",
-		    "check that those peers run and can be reached at a /tcp address{if "
+		    "if those peers run, check that they can be reached at a /tcp address{if "
 		    "unreached}, and that no firewall blocks {unreached}{end}{if more} and the "
 		    "others in peers/list{end}" },
 		  { "; ", ADD_ADDRESS, .unless = "raft" } },
