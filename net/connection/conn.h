@@ -57,7 +57,7 @@ struct conn_context {
 	 * is also called for a connection that never became open; conn_opened_ms then returns 0.
 	 * @why is never NULL, and its code is an error of the socket or one of these:
 	 *   -ENONET      the peer's first bytes are invalid: it uses another secret, or none
-	 *   -EPROTO      the peer has violated a protocol, during or after the upgrade
+	 *   -EPROTO      the other side is no peer, or has violated a protocol
 	 *   -EACCES      the remote peer does not have the expected ID
 	 *   -ETIMEDOUT   the upgrade, a keepalive ping or a write has timed out
 	 *   -ECANCELED   conn_close was called

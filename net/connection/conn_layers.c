@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "net/connection/conn_internal.h"
 
@@ -40,6 +41,24 @@ static int begin_handshake(struct conn *conn, struct err *e)
 	return r < 0 ? err_sys(e, r, "starting the Noise handshake") : 0;
 }
 
+/* Explains why the connection does not begin with the header of multistream-select. @data is what
+ * has just arrived. A peer sends its nonce in one piece, or that header if it has no secret. */
+static int refuse_first_bytes(const struct conn *conn, const uint8_t *data, size_t n, struct err *e)
+{
+	static const char header[] = "\x13/multistream/";
+	const uint8_t *first = conn->ctx->psk ? conn->pnet.in.nonce : data;
+	const size_t n_first = conn->ctx->psk ? PNET_NONCE : n;
+
+	if (pnet_is_nonce(first, n_first) ||
+	    (conn->ctx->psk && memcmp(first, header, strlen(header)) == 0))
+		return err_set(
+		    e, -ENONET,
+		    "invalid first bytes: the peer uses another cluster secret, or none");
+	return err_set(e, -EPROTO,
+		       "invalid first bytes: the other side is not a peer, but another program, "
+		       "such as a web server");
+}
+
 /* Negotiates the security protocol. */
 static int negotiate(struct conn *conn, const uint8_t *data, size_t n, size_t *ret_used,
 		     struct err *e)
@@ -47,9 +66,7 @@ static int negotiate(struct conn *conn, const uint8_t *data, size_t n, size_t *r
 	int r = mss_feed(conn->mss, data, n, ret_used, &conn->wire, e);
 
 	if (r < 0 && !conn->mss->header_seen)
-		return err_set(
-		    e, -ENONET,
-		    "invalid first bytes: the peer uses another cluster secret, or none");
+		return refuse_first_bytes(conn, data, n, e);
 	if (r < 0)
 		return err_wrap(e, r, "cannot negotiate %s", *security);
 	if (conn->mss->state == MSS_REFUSED)

@@ -66,6 +66,22 @@ size_t pnet_decrypt(struct pnet *pnet, uint8_t *data, size_t n)
 	return nonce;
 }
 
+/* A record begins with a content type from 20 to 23, and a version from 3.0 to 3.4. */
+static bool is_tls_record(const uint8_t header[3])
+{
+	return header[0] >= 20 && header[0] <= 23 && header[1] == 3 && header[2] <= 4;
+}
+
+bool pnet_is_nonce(const uint8_t *data, size_t n)
+{
+	if (n < PNET_NONCE || is_tls_record(data))
+		return false;
+	for (size_t i = 0; i < PNET_NONCE; i++)
+		if (data[i] >= 0x80)
+			return true;
+	return false;
+}
+
 void pnet_clear(struct pnet *pnet)
 {
 	sodium_memzero(pnet, sizeof(*pnet));

@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -42,6 +43,11 @@ void pnet_encrypt(struct pnet *pnet, uint8_t *data, size_t n);
  * peer's nonce, not encrypted data. Returns the number of nonce bytes at the start of @data, which
  * the caller must skip. The plaintext follows those bytes. */
 size_t pnet_decrypt(struct pnet *pnet, uint8_t *data, size_t n);
+
+/* Returns whether @data, the first @n bytes of a connection, can be a nonce. A nonce is random, so
+ * ASCII text, as in HTTP or SSH, and the header of a TLS record belong to another protocol. About
+ * one real nonce in a million is rejected too. */
+bool pnet_is_nonce(const uint8_t *data, size_t n);
 
 /* Wipes @pnet, but not the caller's key. */
 void pnet_clear(struct pnet *pnet);

@@ -306,7 +306,7 @@ struct host_counts {
 	/* Connections that the host rejected because of a limit, lack of memory, or shutdown, or
 	 * because the other side had the local peer's ID. */
 	uint64_t refused;
-	/* Connections whose first bytes were invalid, as with a wrong cluster secret. */
+	/* Connections whose first bytes were those of a peer with another cluster secret. */
 	uint64_t bad_first_token;
 	uint64_t bad_handshake; /* Handshakes with a protocol error or an unexpected peer ID. */
 	uint64_t bytes_in, bytes_out;

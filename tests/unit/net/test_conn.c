@@ -207,8 +207,48 @@ NET_TEST(who_speaks_something_else_gets_no_answer)
 
 	client_start(n, &c, "GET / HTTP/1.1\r\nHost: localhost\r\nAccept: */*\r\n\r\n");
 	until(n, c.end && n->a.closed == 1);
-	assert_why(&n->a, -ENONET, "invalid first bytes");
+	assert_why(&n->a, -EPROTO, "another program");
 	assert_true(c.n_got <= LISTENER_GREETS);
+}
+
+static void check_first_bytes(const char *bytes, bool has_secret, int code)
+{
+	struct client c;
+	struct net *n;
+
+	assert_int_equal(0, net_setup((void **)&n));
+	if (!has_secret)
+		n->a.ctx.psk = NULL;
+	client_start(n, &c, bytes);
+	until(n, c.end && n->a.closed == 1);
+	assert_why(&n->a, code, "invalid first bytes");
+	assert_int_equal(0, net_teardown((void **)&n));
+}
+
+TEST(http_and_tls_are_not_another_secret)
+{
+	static const char *const replies[] = {
+		"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n",
+		"<!DOCTYPE HTML>\n<html lang=\"en\">\n<head>",
+		"SSH-2.0-OpenSSH_9.2p1 Debian-2+deb12u3\r\n",
+		"\x16\x03\x01\x02\xfc\x9d\xe1 the rest of a TLS handshake",
+		"\x15\x03\x03\x01\x82\xa8 an alert of TLS, and more bytes",
+	};
+
+	for (size_t i = 0; i < sizeof(replies) / sizeof(*replies); i++) {
+		check_first_bytes(replies[i], true, -EPROTO);
+		check_first_bytes(replies[i], false, -EPROTO);
+	}
+	check_first_bytes("\x15\x03\x03", false, -EPROTO);
+}
+
+TEST(a_nonce_and_a_peer_without_a_secret_are_another_secret)
+{
+	static const char nonce[] = "\x16\x9d\xe1 these bytes stand for random ones";
+
+	check_first_bytes(nonce, true, -ENONET);
+	check_first_bytes(nonce, false, -ENONET);
+	check_first_bytes("\x13/multistream/1.0.0\n\x07/noise\n", true, -ENONET);
 }
 
 NET_TEST(silence_is_waited_for_no_longer_than_the_upgrade_may_take)
