@@ -8,10 +8,14 @@
 #include "cluster/members/link_view.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
+#include "cluster/members/seen.h"
 #include "tracker/kubo.h"
 #include "util/clock.h"
 
 #define OTHER_SECRET_NS (10 * 60 * NS_PER_S) /* how long a wrong secret is reported */
+/* A member with another secret is reported for so long after its last answer. That outlasts several
+ * pauses between dials. */
+#define MEMBER_SECRET_NS (60 * 60 * NS_PER_S)
 /* A difference between clocks is reported only if the ping is not older than this. */
 #define SKEW_RECENT_NS (2 * 60 * NS_PER_S)
 /* A ping is normal if it is valid for less than this time, or for fewer than this many of our
@@ -55,8 +59,41 @@ static void report_isolation(struct cluster *cluster, const struct cluster_netwo
 	buf_deinit(&unreached);
 }
 
-/* If other peers are connected, those with a different secret belong to another cluster. So they do
- * if this peer has pins and knows no others. */
+/* Only a peer that has been heard is a member: mDNS also finds the peers of other clusters. A later
+ * ping proves that the member has this secret, and that another machine has its former address. */
+static bool member_has_other_secret(struct cluster *cluster, const struct cluster_unreached *member)
+{
+	const int64_t heard_s = seen_last_s(cluster, &member->peer);
+
+	return member->other_secret_ns > clock_now_ns() - MEMBER_SECRET_NS && heard_s > 0 &&
+	       heard_s <= member->other_secret_ns / NS_PER_S && !seen_is_up(cluster, &member->peer);
+}
+
+/* Connected peers do not end this report, because they may have missed the change of the secret
+ * too, or be the reason for it. */
+static void report_member_secrets(struct cluster *cluster, struct problems *problems)
+{
+	const struct cluster_unreached *entries;
+	struct buf unreached = BUF_INIT(0);
+	size_t reported = 0;
+
+	problems_fail(problems, cluster_list_unreached(cluster, &unreached));
+	entries = (const void *)unreached.data;
+	for (size_t i = 0; i < unreached.len / sizeof(*entries) && reported < CLUSTER_NAMED_MAX;
+	     i++) {
+		if (!member_has_other_secret(cluster, &entries[i]))
+			continue;
+		problems_add(problems, PROBLEM_PEER_SECRET_DIFFERS,
+			     fact_peer("peer", &entries[i].peer),
+			     fact_time("time", entries[i].other_secret_ns));
+		reported++;
+	}
+	buf_deinit(&unreached);
+}
+
+/* Judges the failed connections of all peers, known or not. If other peers are connected, those
+ * with a different secret belong to another cluster. So they do if this peer has pins and knows no
+ * others. */
 static bool has_other_secret(struct cluster *cluster, const struct cluster_network *net)
 {
 	struct store_info info;
@@ -71,6 +108,7 @@ static void report_connections(struct cluster *cluster, const struct cluster_net
 {
 	if (net->announced == 0 && (net->trusted_connected == 0 || link_view_is_apart(cluster)))
 		problems_add(problems, PROBLEM_NOT_LISTENING);
+	report_member_secrets(cluster, problems);
 	if (has_other_secret(cluster, net))
 		problems_add(problems, PROBLEM_SECRETS_DIFFER,
 			     fact_number("connections", net->host.bad_first_token),

@@ -124,7 +124,9 @@ static bool inspect_known(void *arg, const struct peerid *peer, const struct mul
 	if (peerid_equal(peer, &ns->opt->self))
 		return true;
 	if (consensus_trusts(ns->opt->consensus, peer)) {
-		struct cluster_unreached unreached = { .peer = *peer };
+		struct cluster_unreached unreached = {
+			.peer = *peer, .other_secret_ns = host_other_secret_ns(ns->opt->host, peer)
+		};
 
 		inspection->net.trusted_known += !ns->is_removed(ns->arg, peer);
 		if (!host_is_connected(ns->opt->host, peer) &&

@@ -106,6 +106,7 @@ bool cluster_network(const struct cluster *cluster, struct cluster_network *ret)
 struct cluster_unreached {
 	struct peerid peer;
 	char place[LINK_PLACE_MAX]; /* the peer's "host:port" */
+	int64_t other_secret_ns;    /* the result of host_other_secret_ns */
 };
 
 /* Appends to @out a struct cluster_unreached for each unconnected trusted peer in the latest

@@ -189,7 +189,9 @@ static void add_rows(struct table *table, const struct buf *unreached)
 	if (!cluster_network(table->cluster, &net) || net.trusted_connected > 0)
 		return;
 	for (size_t at = 0; at < unreached->len; at += sizeof(struct cluster_unreached))
-		add_row(table, &((const struct cluster_unreached *)(unreached->data + at))->peer);
+		add_row(table,
+			&((const struct cluster_unreached *)(const void *)(unreached->data + at))
+			     ->peer);
 }
 
 static void fill_row(struct table *table, struct row *row, const struct buf *unreached)

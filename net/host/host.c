@@ -257,6 +257,13 @@ bool host_is_connected(const struct host *host, const struct peerid *peer)
 	return peer_link(peer_find(host, peer)) != NULL;
 }
 
+int64_t host_other_secret_ns(const struct host *host, const struct peerid *peer)
+{
+	const struct peer *known = peer_find(host, peer);
+
+	return known ? known->other_secret_ns : 0;
+}
+
 bool host_speaks(const struct host *host, const struct peerid *peer, const char *protocol)
 {
 	const struct peer *entry = peer_find(host, peer);

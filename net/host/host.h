@@ -187,6 +187,11 @@ enum host_change host_check_network(struct host *host);
  * yet. */
 bool host_is_connected(const struct host *host, const struct peerid *peer);
 
+/* Returns the Unix time at which an address of the kept @peer last answered a dial with another
+ * cluster secret. Returns 0 if none has, or if @peer has been connected since. The answer is not
+ * authenticated: any machine at that address can give it. */
+int64_t host_other_secret_ns(const struct host *host, const struct peerid *peer);
+
 /* Returns true if the host has as many direct connections as its limits allow. It then redials no
  * peers: another connection would only displace one in use, here or at the remote peer. */
 bool host_is_at_limit(const struct host *host);

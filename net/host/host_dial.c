@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "net/host/host_internal.h"
+#include "util/clock.h"
 
 /* ---- Name lookups for dials, in a limited number of threads of libuv's pool ---- */
 
@@ -264,6 +265,8 @@ void dial_lost(struct dial *dial, const struct link *link, const struct err *why
 	if (conn_bytes_in(link->conn) > 0 && why->code != -ETIMEDOUT &&
 	    !roam_is_same_ip(conn_remote(link->conn), conn_local(link->conn)))
 		dial->peer->was_refused = true;
+	if (why->code == -ENONET && !peer_link(dial->peer))
+		dial->peer->other_secret_ns = clock_now_ns();
 	add_target_error(dial, conn_remote(link->conn), why);
 	host_dial_step(dial, host_now(dial->host));
 }

@@ -136,11 +136,12 @@ struct peer {
 	/* While a kept or relayed peer has no direct connection, @next_dial is the time of the next
 	 * dial, and @backoff is the longest delay in ms after the next failure. */
 	uint64_t next_dial, backoff;
-	bool was_reached;    /* A dial of the peer has succeeded at some time. */
-	bool was_refused;    /* In the last dial, a handshake with another machine has failed. */
-	struct dial *dial;   /* The dial in progress, or NULL. */
-	struct list waiters; /* The host_connect calls that wait for this peer. */
-	bool held;           /* Prevents the peer from being freed while watches are called. */
+	bool was_reached; /* A dial of the peer has succeeded at some time. */
+	bool was_refused; /* In the last dial, a handshake with another machine has failed. */
+	int64_t other_secret_ns; /* The result of host_other_secret_ns. */
+	struct dial *dial;       /* The dial in progress, or NULL. */
+	struct list waiters;     /* The host_connect calls that wait for this peer. */
+	bool held;               /* Prevents the peer from being freed while watches are called. */
 };
 
 struct listener {

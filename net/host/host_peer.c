@@ -142,6 +142,7 @@ static void notify_watches(struct host *host, struct peer *peer, enum event what
 void peer_identified(struct host *host, struct peer *peer, bool changed)
 {
 	peer->backoff = host->backoff_first_ms;
+	peer->other_secret_ns = 0;
 	if (!peer->up) {
 		peer->up = true;
 		notify_watches(host, peer, PEER_UP);

@@ -54,6 +54,17 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"not listening on any address: other peers cannot connect to this one",
 		{ { "; ", "correct cluster.listen_multiaddress" } },
 	},
+	[PROBLEM_PEER_SECRET_DIFFERS] = {
+		"peer_secret_differs", SEVERITY_WARNING,
+		"peer {peer} probably has another cluster secret: its address answered with one "
+		"at {time}",
+		{ { ". ",
+		    "On the machine with the older secret, stop pinfs, and join with a new "
+		    "invitation from the other one" },
+		  { ". ",
+		    "If you have changed the secret to shut that peer out, write its ID to "
+		    "peers/remove instead; see docs/machines.md" } },
+	},
 	[PROBLEM_SECRETS_DIFFER] = {
 		"secrets_differ", SEVERITY_ERROR,
 		"connections failed, probably because the secrets differ: {connections} since "

@@ -113,6 +113,11 @@ bool host_is_here(const struct host *h, const struct peerid *id)
 	return fix_net.here;
 }
 
+int64_t host_other_secret_ns(const struct host *h, const struct peerid *id)
+{
+	return 0;
+}
+
 bool host_is_connected(const struct host *h, const struct peerid *id)
 {
 	return fix_net.connected & 1u << fix_number(id);
