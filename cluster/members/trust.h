@@ -2,7 +2,9 @@
  * Detects two problems of trust in crdt mode that cause no visible error:
  * - A member does not trust this peer, and so ignores the changes that this peer makes to pins.
  * - A user has removed a peer from the cluster (peers/remove), but that peer is still trusted, and
- *   so can still change pins.
+ *   so can still change pins. The report follows from stored facts, so every member makes it, also
+ *   after a restart. It lasts while the peer is up. For a peer that is down, it lasts for an hour
+ *   after the removal, unless the secret has changed since the peer was last heard.
  *
  * To find out whether a member trusts this peer, the module probes the member with a call that only
  * trusted peers may make. One probe per connection is enough: the member's list of trusted peers
@@ -24,11 +26,13 @@ struct trust {
 	/* The probed peers, as an array of struct peer_entry (a peer ID with a number and a time).
 	 * The number is 1 if the probed peer does not trust this peer. */
 	struct buf asked;
-	/* A struct peer_entry for each removed peer, with the time of the removal. */
-	struct buf removed;
+	/* The Unix time of the first start with the present secret, or 0 if no earlier secret is
+	 * known. It does not change after trust_new. */
+	int64_t secret_since_s;
 };
 
-/* Allocates cluster.trust, with empty lists. Returns 0 or -ENOMEM. */
+/* Allocates cluster.trust, and records in the data folder whether the secret has changed. Returns
+ * 0, or an error of state_file_load. */
 int trust_new(struct cluster *cluster);
 
 /* Frees cluster.trust, which may be NULL. */
@@ -42,10 +46,6 @@ void trust_forget(struct cluster *cluster, const struct peerid *peer);
 /* Probes whether the trusted @peer trusts this peer in turn, unless it has been probed already.
  * Called when @peer is connected and ready for calls. */
 void trust_ask(struct cluster *cluster, const struct peerid *peer);
-
-/* Records that a user has removed @peer from the cluster. trust_problems then warns if @peer is
- * still trusted. Called after the pins of @peer have been reallocated. */
-void trust_note_removed(struct cluster *cluster, const struct peerid *peer);
 
 /* Reports the peers that do not trust this one, and removed peers that this one still trusts. Any
  * thread may call it. */

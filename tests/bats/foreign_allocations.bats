@@ -49,12 +49,7 @@ queued_here() {
 	[ "$(jq -r 'select(.op == "repin") | .cid' "$M/audit" | wc -l)" -eq 3 ]
 }
 
-# removed N: succeeds if health/problems has N lines about removed peers.
-removed() {
-	[ "$(grep -c 'was removed, but can still change all pins' "$M/health/problems")" = "$1" ]
-}
-
-@test "a removed peer is reported once, and only if its pins could be reallocated" {
+@test "a removal fails until the pins can be reallocated, and a peer that was never heard is not reported" {
 	other=12D3KooWFXzr1PQ6Uyv6DGVs67ZZN8DkRrceemyKFwEsWjswM3cR
 	pin=$M/pins/$(cid_of both).json
 	printf '{"cid":"%s","name":"photos","replication_factor_min":2,"replication_factor_max":2,"allocations":["%s","%s"]}\n' \
@@ -63,9 +58,8 @@ removed() {
 	run ! bash -c "echo $other >'$M/peers/remove'"
 	why_says "1 were not, such as photos: there are not enough live peers"
 	jq -es 'any(.name == "photos" and .earlier_version == false)' "$M/status/missing"
-	removed 0
 	rm "$pin"
 	echo "$other" >"$M/peers/remove"
 	echo "$other" >"$M/peers/remove"
-	removed 1
+	fails grep -F 'was removed, but can still change all pins' "$M/health/problems"
 }
