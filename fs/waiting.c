@@ -334,6 +334,8 @@ static void waiting_time_out(struct waiting *waiting)
 	bool never = cluster_request_cancel(waiting->rq);
 	struct err e = { 0 };
 	bool blocked = cluster_blocked(waiting->fs->cluster, &e) < 0;
+	const char *waits_for = waiting->rq->waits_for;
+	const char *cause = "the disk is slow, or a long operation is running";
 	char reason[sizeof(e.msg) + 128];
 
 	if (waiting->rq->lasts_while_awaited) {
@@ -349,10 +351,13 @@ static void waiting_time_out(struct waiting *waiting)
 		answer_early(waiting, e.code, reason);
 		return;
 	}
+	if (waits_for)
+		cause = waits_for;
+	else if (blocked)
+		cause = e.msg;
 	snprintf(reason, sizeof(reason), "timed out after %" PRId64 ".%" PRId64 " s: %s; %s",
 		 (waiting->until_ms - waiting->began_ms) / 1000,
-		 (waiting->until_ms - waiting->began_ms) % 1000 / 100,
-		 blocked ? e.msg : "the disk is slow, or a long operation is running",
+		 (waiting->until_ms - waiting->began_ms) % 1000 / 100, cause,
 		 never ? "cancelled before it started, nothing was changed"
 		       : "the change may still be committed, check before retrying");
 	answer_early(waiting, -ETIMEDOUT, reason);

@@ -193,6 +193,9 @@ struct cluster_request {
 	/* The request can take hours. So a front end sets no timeout, and cancels the request when
 	 * its user stops waiting. */
 	bool lasts_while_awaited;
+	/* A constant text that says what the request waits for, and what a user can do, or NULL.
+	 * The peer sets it. A front end reports it if its own timeout ends first. */
+	_Atomic(const char *) waits_for;
 
 	/* The result as JSON text, for the verbs whose comment in verbs.h mentions an answer. */
 	struct buf answer;

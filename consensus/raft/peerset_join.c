@@ -17,6 +17,9 @@
 #define RESET_RETRY_MS 10000  /* delay after a failed reset, or after peer.json was not written */
 #define REFUSAL_LINES 3       /* lines of the log about refused requests to join, at once... */
 #define REFUSAL_LINE_MS 60000 /* ...then one per interval */
+#define NO_LEADER                                                                                  \
+	"no leader is known: a change of the members needs a majority of the peers, running with " \
+	"the same secret; start them, and try again"
 
 static void finish_request(struct raft_node *node, struct consensus_peer *request, int status,
 			   const char *why)
@@ -299,7 +302,7 @@ void peerset_join_update(struct raft_node *node)
 		else if (now >= request->until_ms)
 			finish_request(node, request, request->sent_ms ? -ETIMEDOUT : -EHOSTUNREACH,
 				       request->sent_ms ? "timed out waiting for a quorum"
-							: "no leader is known");
+							: NO_LEADER);
 		else if (!request->joining && node->core && now - request->sent_ms >= RESEND_MS)
 			send_removal(node, request);
 	}
