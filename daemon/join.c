@@ -15,10 +15,10 @@
 #include "daemon/daemon.h"
 #include "daemon/handshake.h"
 #include "daemon/init.h"
+#include "daemon/known_peers.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/unstored.h"
-#include "net/host/peerstore.h"
 #include "util/path.h"
 #include "util/quote.h"
 
@@ -32,7 +32,8 @@ struct join {
 	char *data_folder;
 	struct identity identity;
 	struct init_join plan;
-	bool is_foreign; /* The peer is a member of another cluster. */
+	struct buf known; /* a struct known_peer for each member that the peer remembers */
+	bool is_foreign;  /* The peer is a member of another cluster. */
 };
 
 /* ---- the invitation ---- */
@@ -96,26 +97,16 @@ static bool has_same_cluster(const struct config *own, const struct invitation *
 	       strcmp(own->crdt.cluster_name, invitation->cluster_name) == 0;
 }
 
-/* Earlier releases and ipfs-cluster-service know their members only from the peerstore. */
-static void add_stored_peers(const struct config *own, struct buf *out)
-{
-	struct peerstore stored = { 0 };
-	struct peerid peer;
-
-	if (peerstore_read(own->peerstore, NULL, NULL, &stored, NULL) < 0)
-		return;
-	for (size_t i = 0; i < stored.n; i++)
-		if (multiaddr_peerid(&stored.v[i], &peer) == 0 &&
-		    !peerid_equal(&peer, &own->identity.id))
-			buf_append(out, &peer, sizeof(peer));
-	peerstore_clear(&stored);
-}
-
 /* Kubo's repository has the files of the other cluster, and would offer them to the new one. */
 static void print_ways_out(const struct join *join)
 {
 	char folder[QUOTE_WORD_MAX], seen[QUOTE_WORD_MAX], peerstore[QUOTE_WORD_MAX];
 
+	if (has_same_cluster(join->config, &join->invitation))
+		known_peers_print(stderr,
+				  "If it is the same cluster with a new secret, use an invitation "
+				  "from one of the machines that this peer knows:",
+				  &join->known);
 	quote_print(stderr,
 		    "To join without the files of that cluster, first rename %s, and also Kubo's "
 		    "repository, which is usually ~/.ipfs.",
@@ -128,33 +119,41 @@ static void print_ways_out(const struct join *join)
 	    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
 }
 
+/* The inviting peer may have joined while this peer was off, so its contacts count too. A removed
+ * peer does not count as a contact, because it may have moved to another cluster. */
+static bool names_known_peer(const struct invitation *invitation, const struct buf *known)
+{
+	for (size_t i = 0; i < invitation->n_contacts; i++) {
+		const struct known_peer *contact = NULL;
+		struct peerid peer;
+
+		if (multiaddr_peerid(&invitation->contacts[i], &peer) == 0)
+			contact = known_peers_find(known, &peer);
+		if (contact && !contact->is_removed)
+			return true;
+	}
+	return known_peers_find(known, &invitation->peer) != NULL;
+}
+
 /* A cluster is also recognised by its members, because its secret can change. */
 static int find_membership(struct join *join, struct err *e)
 {
 	const struct invitation *invitation = &join->invitation;
 	const bool is_same = has_same_secret(&join->config->cluster, invitation) &&
 			     has_same_cluster(join->config, invitation);
-	struct buf list = BUF_INIT(0);
-	int r = seen_read(join->data_folder, &list);
+	int r = known_peers_read(join->config, join->data_folder, &join->known);
 	const bool has_met_member = path_has(join->data_folder, SEEN_FILE);
-	const struct peerid *others;
-	size_t n;
+	const struct known_peer *first = (const void *)join->known.data;
 
-	if (r < 0) {
-		buf_deinit(&list);
+	if (r < 0)
 		return err_sys(e, r, "cannot tell which cluster this peer belongs to");
-	}
-	if (list.len == 0)
-		add_stored_peers(join->config, &list);
-	others = (const void *)list.data;
-	n = list.len / sizeof(*others);
-	join->is_foreign = n > 0 && !is_same && !peerid_is_among(others, n, &invitation->peer);
+	join->is_foreign =
+	    join->known.len > 0 && !is_same && !names_known_peer(invitation, &join->known);
 	if (join->is_foreign)
 		r = err_set(e, -EPERM,
 			    "this peer belongs to another cluster, with %s, and would mix the "
 			    "files of both",
-			    peerid_text(&others[0]).s);
-	buf_deinit(&list);
+			    peerid_text(&first->id).s);
 	if (has_met_member && is_same)
 		join->plan.state = INIT_JOIN_IS_MEMBER;
 	else if (has_met_member && has_same_cluster(join->config, invitation))
@@ -346,7 +345,7 @@ static int join_cluster(struct join *join, struct err *e)
 
 static int run_child(const struct options *options)
 {
-	struct join join = { .options = options };
+	struct join join = { .options = options, .known = BUF_INIT(0) };
 	struct err e = { 0 };
 	int code = EXIT_USAGE;
 
@@ -361,6 +360,7 @@ static int run_child(const struct options *options)
 	if (join.is_foreign)
 		print_ways_out(&join);
 	identity_clear(&join.identity);
+	buf_deinit(&join.known);
 	config_free(join.config);
 	free(join.data_folder);
 	return code;

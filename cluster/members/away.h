@@ -33,6 +33,10 @@ void away_tick(struct members *members);
  * MARK_DECOMMISSIONED (marks.h). A failure is only logged. */
 void away_save(const struct members *members);
 
+/* Reads the file of away_save in the @data_folder of a stopped peer, and appends a struct peerid to
+ * @out for each peer with MARK_DECOMMISSIONED. It needs no loop. Returns 0 or -errno. */
+int away_read_removed(const char *data_folder, struct buf *out);
+
 /* Handles a CLUSTER_MAINTENANCE request, by which a user announces or ends the maintenance of a
  * peer. Completes @rq before returning. */
 void maintenance_start(struct cluster_request *rq);

@@ -172,6 +172,23 @@ static int load(const struct cluster *cluster, struct buf *list)
 				     take_line, list);
 }
 
+int peer_names_read(const char *data_folder,
+		    void (*fn)(void *arg, const struct peerid *peer,
+			       const char name[PEER_NAME_MAX]),
+		    void *arg)
+{
+	const struct state_folder folder = { .path = data_folder, .is_read_only = true };
+	struct buf list = BUF_INIT(0);
+	const int r = state_file_read_lines(folder, NAMES_FILE, FILE_BYTES_MAX, take_line, &list);
+	size_t n;
+	const struct named_peer *all = entries(&list, &n);
+
+	for (size_t i = 0; i < n; i++)
+		fn(arg, &all[i].peer, all[i].name);
+	buf_deinit(&list);
+	return r;
+}
+
 static void save(const struct cluster *cluster, const struct buf *list)
 {
 	struct buf text = BUF_INIT(0);

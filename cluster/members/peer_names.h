@@ -51,6 +51,13 @@ int cluster_find_named(const struct cluster *cluster, const struct pin *pin, str
 /* Gives the peers in the facts of @problems their names, as far as they are known. */
 void cluster_name_peers(const struct cluster *cluster, struct problems *problems);
 
+/* Calls @fn for each name that a stopped peer has saved in @data_folder. Returns 0, or an error of
+ * state_file_load. */
+int peer_names_read(const char *data_folder,
+		    void (*fn)(void *arg, const struct peerid *peer,
+			       const char name[PEER_NAME_MAX]),
+		    void *arg);
+
 /* Allocates cluster.peer_names, and loads the saved names. Returns 0 or -ENOMEM. Runs on the loop's
  * thread. */
 int peer_names_new(struct cluster *cluster);

@@ -262,8 +262,9 @@ old or the new mode is raft, all changes in _files/_ must be stored first, and
 the former pinset also stays in _raft.old.0_.
 
 A peer that has been in a cluster with others accepts only invitations from that
-cluster. If the mode and *cluster_name* are the same, it takes only the
-addresses and a new secret from them.
+cluster. After a change of the secret, the invitation must come from a member
+that the peer knows, or name one; a refusal lists these members. If the mode and
+*cluster_name* are the same, the peer takes only the addresses and a new secret.
 
 An invitation works for any number of machines, until the secret or all its
 addresses change. See _docs/machines.md_.
