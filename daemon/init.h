@@ -59,9 +59,9 @@ struct init_options {
 	 * cluster, and fetches content only when it is read. */
 	bool on_demand;
 	const struct init_join *join; /* The cluster to join, or NULL without --join. */
-	/* The callback that asks the user for the cluster secret, for --custom-secret. If the
-	 * callback is NULL, a new configuration uses the variable CLUSTER_SECRET, or else a random
-	 * secret. */
+	/* The callback that provides the cluster secret, for --custom-secret and --new-secret. If
+	 * the callback is NULL, a new configuration uses the variable CLUSTER_SECRET, or else a
+	 * random secret. */
 	int (*ask_secret)(char ret[INIT_SECRET_MAX], struct err *e);
 };
 

@@ -18,6 +18,7 @@
 #include "daemon/kubo_socket.h"
 #include "daemon/kubo_waiter.h"
 #include "daemon/mountpoint.h"
+#include "daemon/new_secret.h"
 #include "daemon/ownership.h"
 #include "daemon/process.h"
 #include "daemon/secret.h"
@@ -58,9 +59,15 @@ static int command_init(const struct options *options, struct err *e)
 	if (data)
 		mountpoint_wait_for_end(io.folder, data);
 	free(data);
-	r = config_init(&io, &res, e);
+	if (options->new_secret)
+		io.ask_secret = new_secret_make;
+	r = options->new_secret ? new_secret_check(io.folder, e) : 0;
+	if (r == 0)
+		r = config_init(&io, &res, e);
 	if (r == 0)
 		first_start_report(stdout, io.folder, &res);
+	if (r == 0 && options->new_secret)
+		new_secret_report(io.folder);
 	if (r == 0 && options->owner_only != CONFIG_UNCHANGED)
 		r = kubo_socket_follow_init(io.folder, e);
 	free(by_default);

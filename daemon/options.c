@@ -30,6 +30,9 @@ const char options_help[] =
     "        [--bootstrap ADDR]... [--custom-secret] [--randomports]\n"
     "        [--http-rights mount|all] [--[no-]owner-only] [-o config=DIR]\n"
     "                    create the configuration folder\n"
+    "  pinfs --init --new-secret [-o config=DIR]\n"
+    "                    give a stopped peer a new cluster secret, which shuts out all other\n"
+    "                    machines until they join again\n"
     "  pinfs --check [-o OPTION,...] [MOUNTPOINT]\n"
     "                    check everything that a start needs\n"
     "  pinfs --export [-o OPTION,...] [FOLDER]\n"
@@ -83,6 +86,7 @@ enum {
 	OPT_FORCE,
 	OPT_RANDOM_PORTS,
 	OPT_CUSTOM_SECRET,
+	OPT_NEW_SECRET,
 	OPT_HTTP_RIGHTS,
 	OPT_OWNER_ONLY,
 	OPT_NO_OWNER_ONLY,
@@ -101,6 +105,7 @@ static const struct option long_options[] = {
 	{ "force", no_argument, NULL, OPT_FORCE },
 	{ "randomports", no_argument, NULL, OPT_RANDOM_PORTS },
 	{ "custom-secret", no_argument, NULL, OPT_CUSTOM_SECRET },
+	{ "new-secret", no_argument, NULL, OPT_NEW_SECRET },
 	{ "http-rights", required_argument, NULL, OPT_HTTP_RIGHTS },
 	{ "owner-only", no_argument, NULL, OPT_OWNER_ONLY },
 	{ "no-owner-only", no_argument, NULL, OPT_NO_OWNER_ONLY },
@@ -282,6 +287,18 @@ static int check_joining(const struct options *options, struct err *e)
 	return 0;
 }
 
+/* The other options would choose the secret too, or replace all settings. */
+static int check_new_secret(const struct options *options, struct err *e)
+{
+	if (options->command == COMMAND_INIT &&
+	    (options->custom_secret || options->invitation.len > 0 || options->force ||
+	     options->n_bootstrap > 0))
+		return err_set(e, -EINVAL,
+			       "option --new-secret cannot be used with --custom-secret, --join, "
+			       "--force, --peers or --bootstrap; leave those out");
+	return 0;
+}
+
 /* The view of an archive is no peer. */
 static int check_view(const struct options *options, struct err *e)
 {
@@ -382,6 +399,10 @@ static int take_flag(struct options *options, int flag, struct err *e)
 	case OPT_CUSTOM_SECRET:
 		options->for_init = "--custom-secret";
 		options->custom_secret = true;
+		return 0;
+	case OPT_NEW_SECRET:
+		options->for_init = "--new-secret";
+		options->new_secret = true;
 		return 0;
 	case OPT_OWNER_ONLY:
 		options->for_init = "--owner-only";
@@ -512,6 +533,8 @@ int options_parse(int argc, char **argv, struct options *ret, struct err *e)
 		r = check_joining(ret, e);
 	if (r == 0)
 		r = take_arguments(ret, argc, argv, e);
+	if (r == 0 && ret->new_secret)
+		r = check_new_secret(ret, e);
 	if (r == 0 && ret->archive)
 		r = check_view(ret, e);
 	if (r == 0)

@@ -38,6 +38,7 @@ struct options {
 	const char *bootstrap[64]; /* The addresses given with --bootstrap and --peers. */
 	size_t n_bootstrap;
 	bool force, random_ports, custom_secret;
+	bool new_secret; /* --new-secret: replace the secret of an existing configuration. */
 	const char *http_rights; /* The value of --http-rights, or NULL if it was not given. */
 	enum config_switch owner_only; /* --owner-only or --no-owner-only */
 	/* Some options are only valid with --init. This is the name of the last such option on the

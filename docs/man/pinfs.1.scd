@@ -154,6 +154,13 @@ files of that user.
 	*init_peerset*, and these peers create a new cluster together. To join an
 	existing one, start with *--bootstrap* instead.
 
+*--new-secret*
+	Replace only the cluster secret of a stopped peer by a random one, and list
+	the members that the peer has known. Those that are to stay must *--join*
+	again; see _docs/machines.md_. To undo it, move the kept _service.json_
+	back. The option fails if there is no configuration, or if *CLUSTER_SECRET*
+	is set.
+
 Without *--force*, each of the following options changes only its own setting
 in an existing _service.json_.
 

@@ -44,7 +44,7 @@ _pinfs() {
 	if [[ $cur = -* ]]; then
 		mapfile -t COMPREPLY < <(compgen -W '-f -d -o --init --force --consensus --peers --bootstrap --join --on-demand
 			--no-trust --no-mount --custom-secret --randomports --http-rights --owner-only --no-owner-only
-			--check --export --version --help' -- "$cur")
+			--new-secret --check --export --version --help' -- "$cur")
 	else
 		compopt -o filenames
 		mapfile -t COMPREPLY < <(compgen -d -- "$cur")

@@ -144,6 +144,25 @@ config_copy() {
 	[ "$(find "$D" -name 'service.json.*' | wc -l)" = 1 ]
 }
 
+@test "--init --new-secret replaces only the secret, and refuses if that would have no effect" {
+	IPFS_CLUSTER_PATH=$D run -78 "$PINFS" --init --new-secret
+	[[ $output == *"service.json does not exist"* && ! -e $D/service.json ]]
+	IPFS_CLUSTER_PATH=$D "$PINFS" --init
+	cp "$D/service.json" "$BATS_TEST_TMPDIR/old"
+	CLUSTER_SECRET=$(printf %064d 1) IPFS_CLUSTER_PATH=$D run -78 "$PINFS" --init --new-secret
+	[[ $output == *"CLUSTER_SECRET would override"* ]]
+	for other in --force --custom-secret --join=pinfs1; do
+		IPFS_CLUSTER_PATH=$D run -2 "$PINFS" --init --new-secret "$other"
+		[[ $output == *"--new-secret cannot be used with"* ]]
+	done
+
+	IPFS_CLUSTER_PATH=$D run -0 "$PINFS" --init --new-secret
+	cmp "$BATS_TEST_TMPDIR/old" "$D"/service.json.2*
+	[[ $output != *"$(jq -r .cluster.secret "$D/service.json")"* ]]
+	jq -es '.[0].cluster.secret != .[1].cluster.secret and (map(del(.cluster.secret)) | .[0] == .[1])' \
+		"$BATS_TEST_TMPDIR/old" "$D/service.json"
+}
+
 @test "--init --randomports chooses free ports" {
 	IPFS_CLUSTER_PATH=$D try 10 --init --randomports
 	[ "$status" -eq 0 ]

@@ -9,7 +9,7 @@
 # - A block of the language "sh" has commands of alice without prompts, and one of "text" the output of the last command.
 # - A command is repeated until it has that output only if its comment says "few seconds".
 # - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run,
-#   and ./run --limit is an ordinary command.
+#   and ./run --limit and ./run --init are ordinary commands.
 # - ./run -o archive=... gets another terminal. pid_of HOME.view prints its process ID.
 # - The shortened invitation of ./run --join stands for the one that a command has printed last.
 # - /mnt stands for $disks, in which alice can write to the folders usb and nas.
@@ -114,9 +114,10 @@ stop() {
 
 # type_command WHO COMMAND OUTPUT
 type_command() {
-	local status=0
+	local status=0 kind=$2
 	echo "$1\$ $2"
-	case ${2/#.\/run --limit/limit} in
+	[[ $2 != "./run --limit"* && $2 != "./run --init"* ]] || kind=ordinary
+	case $kind in
 	./test*) [ -x "$project/test" ] ;;
 	'./run -o archive='*) start_view "$1" "$2" ;;
 	./run*) start "$1" "${2/pinfs1*.../${invitation:-}}" "$3" ;;

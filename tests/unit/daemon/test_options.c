@@ -116,6 +116,7 @@ TEST(options_of_init_go_with_init)
 		{ "--check|--randomports", "option --randomports is valid only with --init" },
 		{ "--http-rights|all", "option --http-rights is valid only with --init" },
 		{ "--custom-secret|-f", "option --custom-secret is valid only with --init" },
+		{ "--new-secret", "option --new-secret is valid only with --init" },
 		{ "--consensus|crdt", "option --consensus is valid only with --init" },
 	};
 
