@@ -255,7 +255,8 @@ int folders_start(struct folders *folders, const struct folders_mount *mount, st
 
 	folders->mount = *mount;
 	if (opt->kubo) {
-		content.kubo = opt->kubo_config;
+		folders->kubo_config = cluster_fetching_config(folders->cluster);
+		content.kubo = &folders->kubo_config;
 	} else {
 		content.offline.data_folder = opt->data_folder;
 		content.offline.config_folder = opt->config_folder;

@@ -9,6 +9,7 @@
 
 #include "cluster/context/context.h"
 #include "folders/folders.h"
+#include "ipfs/kubo.h"
 #include "util/buf.h"
 
 struct folders {
@@ -18,7 +19,8 @@ struct folders {
 	int32_t versions_days; /* as in struct folders_options */
 	bool keeps_records, merge;
 	struct folders_mount mount;
-	struct content *content; /* NULL before folders_start and after folders_stop */
+	struct kubo_config kubo_config; /* for the clients of @content */
+	struct content *content;        /* NULL before folders_start and after folders_stop */
 
 	/* The state of each module. Each struct is private to the module that defines it. */
 	struct folder_copies *folder_copies;

@@ -26,6 +26,7 @@
 #define KUBO_ADDRESSES_MAX 160
 
 struct kubo;
+struct kubo_waits;
 
 /* A running call. It is valid until its callback done returns. */
 struct kubo_call;
@@ -52,6 +53,9 @@ struct kubo_config {
 	/* pinfs may let Kubo delete wrong blocks, to heal a repository whose files it does not
 	 * touch. */
 	bool heal_with_repo_verify;
+	/* This field is no setting. Unless it is NULL, the client records there its calls that wait
+	 * for content of other nodes (kubo_waits.h). */
+	struct kubo_waits *waits;
 };
 
 /*

@@ -76,6 +76,8 @@ int kubo_block_request(struct kubo *kubo, enum kubo_block_command command, const
 		cid_copy(&block_call->checked, cid);
 	if (local)
 		kubo_call_path_raw(&block_call->call, "&offline=true");
+	else
+		kubo_call_await_others(&block_call->call);
 	return kubo_call_start(&block_call->call, timeout_ms, 0, ret_call);
 }
 

@@ -31,6 +31,7 @@ void *kubo_call_new(struct kubo *kubo, size_t size, const struct kubo_call_ops *
 
 static void kubo_call_free(struct kubo_call *call)
 {
+	kubo_wait_end(&call->wait);
 	buf_deinit(&call->path);
 	buf_deinit(&call->error_body);
 	stream_deinit(&call->stream);
@@ -55,6 +56,11 @@ void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid)
 
 	cid_format(cid, text);
 	kubo_call_path_text(call, text);
+}
+
+void kubo_call_await_others(struct kubo_call *call)
+{
+	kubo_wait_begin(&call->wait, call->kubo->cfg.waits);
 }
 
 /* Recognises {"Message":...,"Code":...,"Type":"error"}, which Kubo may also send after a response

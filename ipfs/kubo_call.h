@@ -16,6 +16,7 @@
 
 #include "ipfs/http.h"
 #include "ipfs/kubo.h"
+#include "ipfs/kubo_waits.h"
 #include "ipfs/stream.h"
 #include "util/buf.h"
 #include "util/list.h"
@@ -98,6 +99,7 @@ struct kubo_call {
 	struct http_file file;   /* an optional file to upload */
 	const char *upload_type; /* the Content-Type of the body that ops->read supplies */
 	struct stream stream;    /* parser for a response with status 200 */
+	struct kubo_wait wait;   /* see kubo_call_await_others */
 	struct buf error_body;   /* body of a response with another status */
 	/* Set by ops->value when it has received the final result. Unless ops->stream is true, a
 	 * response that ends without this flag fails with -EBADMSG. */
@@ -142,6 +144,9 @@ void kubo_call_path_text(struct kubo_call *call, const char *text);
 
 /* Appends the text form of @cid to the path. */
 void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid);
+
+/* Records that @call makes Kubo fetch content from other nodes (kubo_config.waits). */
+void kubo_call_await_others(struct kubo_call *call);
 
 /* Sends the request. @total_ms limits the whole call, and @idle_ms the time without progress; 0
  * means no limit. Takes ownership of @call, also on failure. Returns 0 or -errno. */

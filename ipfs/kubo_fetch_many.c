@@ -47,6 +47,7 @@ static int start_refs(struct many_call *many)
 		return -ENOMEM;
 	call->done = end;
 	kubo_call_path_cid(call, &many->cid);
+	kubo_call_await_others(call);
 	return kubo_call_start(call, many->timeout_ms, 0, &many->request);
 }
 

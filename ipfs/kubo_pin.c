@@ -34,6 +34,7 @@ static int pin_value(struct kubo_call *call, json_t *value, struct err *e)
 		return 0;
 	pin_call->nodes = (uint64_t)json_integer_value(n);
 	http_touch(call->req);
+	kubo_wait_note_progress(&call->wait);
 	if (pin_call->progress)
 		pin_call->progress(
 		    pin_call->call.arg,
@@ -96,6 +97,8 @@ int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool l
 		kubo_call_path_raw(&pin_call->call, "&name=");
 		kubo_call_path_text(&pin_call->call, name);
 	}
+	if (!local)
+		kubo_call_await_others(&pin_call->call);
 	r = kubo_call_start(&pin_call->call, 0, kubo->cfg.pin_timeout_ms, ret_call);
 	if (r == 0)
 		kubo_count(kubo, KUBO_PINS_ASKED, 1);

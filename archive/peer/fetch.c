@@ -393,7 +393,7 @@ static int run_loop(struct fetch *fetch, const struct kubo_config *config)
 int archive_fetch(const struct archive_peer *peer, struct archive_save *save,
 		  enum archive_reach reach, struct err *e)
 {
-	const struct kubo_config *config = cluster_options(peer->cluster)->kubo_config;
+	const struct kubo_config config = cluster_fetching_config(peer->cluster);
 	struct fetch *fetch = calloc(1, sizeof(*fetch));
 	int r = 0;
 
@@ -407,9 +407,9 @@ int archive_fetch(const struct archive_peer *peer, struct archive_save *save,
 	cid_set_init(&fetch->lost);
 	fetch->sink = (struct kubo_walk_sink){ .has = has_block, .receive = receive_block };
 	/* Each block is hashed, so the files of a Kubo that is stopped serve too. */
-	fetch->has_repository = kubo_disk_find(config, &fetch->repository) != KUBO_DISK_NONE;
+	fetch->has_repository = kubo_disk_find(&config, &fetch->repository) != KUBO_DISK_NONE;
 	if (fetch->has_repository || reach != ARCHIVE_FROM_FILES)
-		r = run_loop(fetch, config);
+		r = run_loop(fetch, &config);
 	cid_set_deinit(&fetch->lost);
 	free(fetch);
 	return r;

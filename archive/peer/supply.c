@@ -39,8 +39,8 @@ int supply_init(struct supply *supply, const struct archive_peer *peer, struct p
 
 	*supply = (struct supply){ .packs = packs, .steps.folder = peer->job->spool_folder.s };
 	supply->loose.folder = supply->steps.folder;
-	r = blocking_kubo_init(&supply->kubo, cluster_options(peer->cluster)->kubo_config,
-			       &peer->job->is_cancelled);
+	supply->kubo_config = cluster_fetching_config(peer->cluster);
+	r = blocking_kubo_init(&supply->kubo, &supply->kubo_config, &peer->job->is_cancelled);
 	if (r < 0)
 		return err_copy(e, r, &supply->kubo.error);
 	supply->kubo.block_timeout_ms = FETCH_MS;

@@ -28,6 +28,7 @@ struct supply {
 
 	/* private */
 	struct packs *packs;
+	struct kubo_config kubo_config;
 	struct blocking_kubo kubo;
 	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
 	struct path repository;

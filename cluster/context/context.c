@@ -1,6 +1,7 @@
 /* Accessors for the peer's members, its pinset and its components. */
 
 #include "cluster/context/context.h"
+#include "ipfs/kubo.h"
 #include "net/host/host.h"
 #include "store/pinset.h"
 
@@ -62,6 +63,14 @@ size_t cluster_known_others(const struct cluster *cluster)
 }
 
 /* ---- the pinset ---- */
+
+struct kubo_config cluster_fetching_config(struct cluster *cluster)
+{
+	struct kubo_config config = *cluster->opt.kubo_config;
+
+	config.waits = &cluster->kubo_waits;
+	return config;
+}
 
 bool cluster_importing(const struct cluster *cluster)
 {

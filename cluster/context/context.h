@@ -15,6 +15,7 @@
 #include "cluster/context/request.h"
 #include "consensus/consensus.h"
 #include "consensus/crdt_config.h"
+#include "ipfs/kubo_waits.h"
 #include "util/rate.h"
 
 /* The functions that carry out the requests of one verb. */
@@ -65,6 +66,9 @@ struct cluster {
 	struct fanouts *fanouts; /* The pending remote calls to other members. */
 	/* The pending calls to Kubo, as struct pending_kubo_call. */
 	struct list pending_kubo_calls;
+	/* The calls of any thread that wait for content of other nodes, apart from the tracker's.
+	 */
+	struct kubo_waits kubo_waits;
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
 	struct rate stranger_lines;
 	/* A mass removal causes an automatic backup of the earlier pinset. This flag is set if that

@@ -100,6 +100,11 @@ struct tracker *cluster_tracker(const struct cluster *cluster);
 /* Returns the options with which the peer was created. */
 const struct cluster_options *cluster_options(const struct cluster *cluster);
 
+/* Returns the configuration for a further client of Kubo that may fetch content from other nodes.
+ * The peer notices when such a client waits, and then connects Kubo to more members. The client
+ * must be closed before the peer. */
+struct kubo_config cluster_fetching_config(struct cluster *cluster);
+
 /* Returns whether an import or a large batch of pins and unpins is running. Other changes must wait
  * for its end. */
 bool cluster_importing(const struct cluster *cluster);

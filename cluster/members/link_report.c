@@ -6,6 +6,7 @@
 
 #define KEY_UP "ipfs_up"
 #define KEY_RELAY "relay"
+#define KEY_NEVER_DIALS "never_dials"
 #define KEY_GAPS "unreached"
 #define KEY_MORE "unreached_more"
 
@@ -75,6 +76,8 @@ int link_report_write(const struct link_report *report, size_t bytes_max, json_t
 
 	if (report->has_relay)
 		r |= json_object_set_new(ping, KEY_RELAY, json_true());
+	if (report->never_dials)
+		r |= json_object_set_new(ping, KEY_NEVER_DIALS, json_true());
 	if (report->n > 0)
 		r |= json_object_set_new(ping, KEY_GAPS, gaps);
 	for (size_t i = 0; r == 0 && i < report->n; i++)
@@ -115,6 +118,8 @@ void link_report_read(const json_t *ping, struct link_report *ret)
 	*ret = (struct link_report){ .is_given = json_is_boolean(up),
 				     .is_kubo_up = json_is_true(up),
 				     .has_relay = json_is_true(json_object_get(ping, KEY_RELAY)),
+				     .never_dials =
+					 json_is_true(json_object_get(ping, KEY_NEVER_DIALS)),
 				     .has_more = json_is_true(json_object_get(ping, KEY_MORE)) };
 	json_array_foreach (json_object_get(ping, KEY_GAPS), i, entry)
 		if (read_gap(entry, &gap) && !link_report_find(ret, &gap.peer))

@@ -40,8 +40,10 @@ struct link_report {
 	bool is_given;
 	bool is_kubo_up; /* the sender's Kubo answers */
 	bool has_relay;  /* the sender takes part in circuits and tunnels (relay_is_enabled) */
-	bool has_more;   /* some members did not fit into the report */
-	size_t n;        /* number of entries in @gaps */
+	/* The sender has relays, but opens no tunnels, because its connect_swarms_delay is 0. */
+	bool never_dials;
+	bool has_more; /* some members did not fit into the report */
+	size_t n;      /* number of entries in @gaps */
 	struct link_gap gaps[LINK_REPORT_MAX];
 };
 

@@ -66,6 +66,14 @@ bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid 
 	return link && link->is_connected;
 }
 
+bool links_has_spared_tunnel(const struct cluster *cluster)
+{
+	list_each_entry (const struct member_link, link, &cluster->links->all, item)
+		if (link->tunnel.is_spare && !link->is_connected)
+			return true;
+	return false;
+}
+
 void links_note_offer(struct cluster *cluster, const struct peerid *peer)
 {
 	struct member_link *link = links_find(cluster->links, peer);
@@ -335,6 +343,7 @@ static void make_report(const struct cluster *cluster, struct link_report *ret)
 	struct reporting reporting = { .cluster = cluster, .report = ret };
 
 	*ret = (struct link_report){ .is_given = true, .has_relay = cluster->links->relay != NULL };
+	ret->never_dials = ret->has_relay && cluster->opt.kubo_config->connect_swarms_delay_ms == 0;
 	for (reporting.rank = 0; reporting.rank < RANKS && !ret->has_more; reporting.rank++)
 		cluster_each_member(cluster, report_member, &reporting);
 }
@@ -384,7 +393,7 @@ static bool watch_member(struct cluster *cluster, struct member_link *link, int6
 	 * reported by privacy.h. */
 	outage_set(&link->outages[LINK_KUBO],
 		   is_alive && links_is_dialled(cluster, link) && !cluster->links->is_silent &&
-		       !link->is_down && !link->is_connected &&
+		       !link->is_down && !link->is_connected && !link->tunnel.is_spare &&
 		       !privacy_separates(cluster, &link->peer),
 		   now);
 	if (link->peer_dials > 0 && !is_connected)

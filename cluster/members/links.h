@@ -41,6 +41,10 @@ void links_note_id(struct cluster *cluster, const struct rpc_id *id);
 /* Returns whether this peer's Kubo is connected to the Kubo of @peer. */
 bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid *peer);
 
+/* Returns whether Kubo is not connected to the Kubo of a member because their tunnel is spare
+ * (links_spare.h). Content that does not arrive may then still come from that member. */
+bool links_has_spared_tunnel(const struct cluster *cluster);
+
 /* Records that @peer says that it has a block for which this peer waits (links_stall.h). */
 void links_note_offer(struct cluster *cluster, const struct peerid *peer);
 

@@ -1,9 +1,9 @@
 /*
  * The state of the watch over the connections to other members and to their Kubo nodes, shared by
- * links.c (the members and the link report), links_kubo.c (the calls to Kubo), links_tunnel.c, and
- * links_stall.c (connections that deliver no content). A link report is the list of missing
- * connections that a peer sends in its pings (heartbeats). Only the loop's thread uses this state.
- * Times are values of clock_mono_ms.
+ * links.c (the members and the link report), links_kubo.c (the calls to Kubo), links_tunnel.c,
+ * links_spare.c, and links_stall.c (connections that deliver no content). A link report is the list
+ * of missing connections that a peer sends in its pings (heartbeats). Only the loop's thread uses
+ * this state. Times are values of clock_mono_ms.
  */
 #pragma once
 

@@ -1,6 +1,7 @@
 #include "cluster/members/links_tunnel.h"
 
 #include "cluster/members/links_internal.h"
+#include "cluster/members/links_spare.h"
 #include "cluster/members/privacy.h"
 #include "cluster/members/relay_rights.h"
 #include "ipfs/kubo_swarm.h"
@@ -89,7 +90,7 @@ static void on_requested(void *arg)
 static bool needs_tunnel(struct cluster *cluster, const struct member_link *link)
 {
 	return !link->is_connected && !link->is_down && !cluster->links->is_silent &&
-	       links_is_dialled(cluster, link) &&
+	       !link->tunnel.is_spare && links_is_dialled(cluster, link) &&
 	       host_speaks(cluster->host, &link->peer, TUNNEL_PROTOCOL) &&
 	       relay_admits(cluster, &link->peer) && !privacy_separates(cluster, &link->peer);
 }
@@ -107,6 +108,24 @@ static void plan_attempt(struct cluster *cluster, struct member_link *link, int6
 	link->again_ms = 0;
 	if (links_has_come(plan->due_ms, now))
 		link->has_news = true;
+}
+
+/* A peer closes only its own spare tunnel, because the member may need one that it has opened. When
+ * the need returns, a request is waiting, and direct dials have had their time. */
+static void watch_need(struct cluster *cluster, struct member_link *link, int64_t now)
+{
+	struct tunnels *tunnels = cluster->links->tunnel.tunnels;
+	struct tunnel_plan *plan = &link->tunnel;
+	const bool is_ours = tunnel_is_ours(tunnels, &link->peer);
+	const bool is_needed = now < cluster->links->tunnel.needed_until_ms;
+	const bool was_spare = plan->is_spare;
+
+	plan->was_needed = is_ours && (plan->was_needed || is_needed);
+	plan->is_spare = links_spare_applies(cluster, link, now);
+	if (plan->is_spare && is_ours)
+		tunnel_close(tunnels, &link->peer);
+	if (was_spare && is_needed)
+		plan->due_ms = now;
 }
 
 /* Any local program can take an entrance in place of Kubo. So an entrance is open only during a
@@ -238,8 +257,11 @@ void links_tunnel_tick(struct cluster *cluster)
 	if (!cluster->links->tunnel.tunnels)
 		return;
 	tunnels_tick(cluster->links->tunnel.tunnels);
-	list_each_entry (struct member_link, link, &cluster->links->all, item)
+	links_spare_tick(cluster, now);
+	list_each_entry (struct member_link, link, &cluster->links->all, item) {
+		watch_need(cluster, link, now);
 		watch_tunnel(cluster, link, now);
+	}
 }
 
 void links_tunnel_stop(struct cluster *cluster)

@@ -19,6 +19,9 @@ struct tunnel_plan {
 	unsigned attempts; /* So many tunnels were tried since one became wanted. */
 	/* Since this time, a tunnel is open although the nodes are not connected; otherwise 0. */
 	int64_t unused_ms;
+	bool is_spare; /* This peer needs no tunnel to the member (links_spare.h). */
+	/* This peer has opened the present tunnel, and has had it while none was spare. */
+	bool was_needed;
 	bool has_ended;      /* A tunnel has ended since the last poll. */
 	int64_t opened_ms;   /* when the last tunnel began */
 	int64_t probe_ms;    /* No probe starts before this time. */
@@ -31,13 +34,14 @@ struct tunnel_service {
 	struct tunnels *tunnels; /* It is NULL if tunnels are off, and during the shutdown. */
 	struct pending_kubo_call search; /* The search runs while search.call is set. */
 	struct multiaddr address;        /* Kubo says that it listens here. */
+	int64_t needed_until_ms;         /* No tunnel is spare before this time. */
 	bool is_local;                   /* Kubo has connected to the port of the test. */
 };
 
 /* Offers tunnels on cluster.host, if the configuration allows them. Returns 0 or -errno. */
 int links_tunnel_start(struct cluster *cluster, struct err *e);
 
-/* Plans new tunnels, and ends unused tunnels. Call it each second, before links_tick. */
+/* Plans new tunnels, and ends unused and spare ones. Call it each second, before links_tick. */
 void links_tunnel_tick(struct cluster *cluster);
 
 /* Ends all tunnels, and refuses further ones. */

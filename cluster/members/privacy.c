@@ -393,8 +393,8 @@ void privacy_tick(struct cluster *cluster)
 	/* Without the file "api", another Kubo answers at the address of the repository. */
 	if (kubo.up && privacy->kubo_started_ns != INT64_MAX)
 		next.claim.key = privacy->key;
-	next.pins_wait =
-	    next.claim.key.state == SWARM_KEY_SET && tracker_pins_wait(cluster->tracker);
+	next.pins_wait = next.claim.key.state == SWARM_KEY_SET &&
+			 tracker_pins_wait(cluster->tracker) && !links_has_spared_tunnel(cluster);
 	hearing.tally.own = present_mode(privacy);
 	monitor_each(cluster->monitor, MONITOR_PING, clock_now_ns(), hear_ping, &hearing);
 	decide_mode(cluster, &next, &hearing);

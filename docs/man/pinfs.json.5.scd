@@ -299,7 +299,8 @@ This section describes the connection to Kubo. The prefix is
 
 *connect_swarms_delay* = "30s"; from 0 up
 	*pinfs* keeps Kubo connected to the Kubo of each other peer, with at most
-	this pause between attempts. With 0, it makes no such connections.
+	this pause between attempts. With 0, it makes no such connections. For an
+	exception, see *relay*.
 
 *informer_trigger_interval* = 0; from 0 up
 	The peer publishes the *informer* metrics twice per *metric_ttl*, and also
@@ -356,6 +357,10 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	then does not separate them. Only trusted members can use a relay or a
 	tunnel, and they reach only members and their Kubo nodes. The setting has no
 	effect if the secret is empty and all peers are trusted.
+
+	While the relay has all content, two relayed members open their tunnel only
+	when a pin or a read stalls. *ipfs cat* opens none, so it may not find
+	content that only the other member has.
 
 	*ipfs-cluster-service* accepts relayed connections without a setting, but
 	its Kubo gets no tunnel.

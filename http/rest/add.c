@@ -446,9 +446,9 @@ static void add_detach(void *arg)
 static int add_start(struct http_request *rq, const struct add_options *opt, struct add_form *form,
 		     struct err *e)
 {
-	const struct cluster_options *cluster = cluster_options(rq->cluster);
+	const struct kubo_config config = cluster_fetching_config(rq->cluster);
 	struct add *add = calloc(1, sizeof(*add));
-	int r = add ? kubo_new(&rq->front->loop, cluster->kubo_config, &add->kubo, e) : -ENOMEM;
+	int r = add ? kubo_new(&rq->front->loop, &config, &add->kubo, e) : -ENOMEM;
 
 	if (r < 0) {
 		free(add);
@@ -463,7 +463,7 @@ static int add_start(struct http_request *rq, const struct add_options *opt, str
 	add->pins = (struct add_pins){ .cluster = rq->cluster,
 				       .kubo = add->kubo,
 				       .may_be_partial = opt->kubo.car };
-	add_lines_init(&add->lines, cluster->data_folder, !opt->stream);
+	add_lines_init(&add->lines, cluster_options(rq->cluster)->data_folder, !opt->stream);
 	rq->arg = add;
 	rq->free_arg = add_detach;
 	return 0;

@@ -187,6 +187,13 @@ enum tunnel_state tunnel_state(const struct tunnels *tunnels, const struct peeri
 	return tunnel ? tunnel->state : TUNNEL_NONE;
 }
 
+bool tunnel_is_ours(const struct tunnels *tunnels, const struct peerid *peer)
+{
+	const struct tunnel *tunnel = find_by_peer(tunnels, peer);
+
+	return tunnel && tunnel->is_ours;
+}
+
 /* ---- the side that opens ---- */
 
 static void on_entered(uv_stream_t *listener, int status)

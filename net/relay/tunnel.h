@@ -78,3 +78,6 @@ void tunnel_close(struct tunnels *tunnels, const struct peerid *peer);
 
 /* Returns the state of the tunnel to @peer, whichever side has opened it. */
 enum tunnel_state tunnel_state(const struct tunnels *tunnels, const struct peerid *peer);
+
+/* Returns whether there is a tunnel to @peer that the local peer has opened. */
+bool tunnel_is_ours(const struct tunnels *tunnels, const struct peerid *peer);

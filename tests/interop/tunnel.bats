@@ -18,6 +18,7 @@ teardown() {
 	local file
 	journey_log
 	for file in "$BATS_FILE_TMPDIR"/{m,go,kubo}[0-9]*.pid; do
+		[ ! -e "$file" ] || kill -CONT "$(cat "$file")" 2>/dev/null || true
 		[ ! -e "$file" ] || stop_pid "$(cat "$file")"
 		rm -f "$file"
 	done
@@ -150,6 +151,29 @@ has_received() {
 	on 8 tc qdisc del dev eth0 root
 	ours_start 7
 	wait_for 60 kubo_pins 9 "$cid"
+}
+
+@test "two members behind NAT get their content from the relay, and a read opens their tunnel when the relay's Kubo hangs" {
+	local n
+	host_add 13
+	member 13 "$everywhere"
+	ours_start 13
+	for n in 14 15; do
+		host_behind_nat "$n"
+		member "$n" "$everywhere"
+		peers_know "$n" 13
+		ours_start "$n"
+	done
+	wait_for 30 grep via: "$(mnt 15)/peers/list"
+	passes 14 15 "through the relay"
+	wait_for 10 has_way 15 10.77.0.13
+	stays 4 has_way 15 10.77.0.13
+
+	stage "the relay's Kubo hangs"
+	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo13.pid")"
+	echo milk >"$(mnt 14)/files/list"
+	wait_for 30 grep -x milk "$(mnt 15)/files/list"
+	kubo_knows 15 14
 }
 
 # bats test_tags=extended

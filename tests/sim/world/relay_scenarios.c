@@ -1,5 +1,5 @@
 /* Scenarios with machines that cannot be dialled. bob and carol are laptops behind different
- * routers. The servers hold no copies, so content can pass only through a tunnel. */
+ * routers. Most servers hold no copies, so that content can pass only through a tunnel. */
 #include "tests/sim/world/kubo/wires.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/raft_run.h"
@@ -11,6 +11,8 @@
 #define CONNECT_TIME (20 * SECOND)
 #define FAILOVER_TIME (70 * SECOND) /* A keepalive must first find the silent connection. */
 #define RETURN_TIME (30 * SECOND)
+#define STALL_TIME (30 * SECOND) /* A pin gets a spare tunnel after this time. */
+#define NEED_TIME (10 * MINUTE)  /* Such a tunnel stays for this time. */
 #define ELECTIONS_MAX 20
 
 static void set_up_laptops(enum role server)
@@ -343,6 +345,88 @@ static void peers_with_high_water_connections_start_no_circuits(void)
 	expect_laptops_to_stay_apart();
 }
 
+/* ---- servers that keep everything ---- */
+
+static void expect_tunnel(bool is_expected)
+{
+	if (node_is_connected(node_of(bob), node_of(carol)) != is_expected)
+		wrong("the laptops should have %s tunnel", is_expected ? "a" : "no");
+}
+
+static void connect_laptops_without_tunnel(void)
+{
+	peers_use_relays();
+	set_up_laptops(HOLDER);
+	expect_routes_within(CONNECT_TIME);
+	expect_transfer(STORE_TIME, "trip/plan.txt");
+	wait_for(2 * MINUTE);
+	expect_tunnel(false);
+}
+
+/* The Kubo of the server stays connected, but cannot store any block. */
+static int save_without_the_server(void)
+{
+	connect_laptops_without_tunnel();
+	set_disk_full(alice, true);
+	return save_large(bob, "trip/film.mp4");
+}
+
+static void a_pin_that_the_server_cannot_supply_gets_a_tunnel_for_10_minutes(void)
+{
+	struct cid leaf;
+
+	save_without_the_server();
+	sync_folder(bob, "trip", STORE_TIME);
+	leaf = leaf_of(bob, "trip/film.mp4");
+	expect_healed(STALL_TIME + STORE_TIME, carol, &leaf);
+	mend(alice);
+	wait_for(NEED_TIME - MINUTE);
+	expect_tunnel(true);
+	wait_for(2 * MINUTE);
+	expect_tunnel(false);
+	wait_for(2 * MINUTE);
+	expect_green();
+}
+
+static void a_read_that_the_server_cannot_supply_does_not_fail(void)
+{
+	const int film = save_without_the_server();
+
+	sync_folder(bob, "trip", STORE_TIME);
+	wait_for(SECOND);
+	if (look(carol, "trip/film.mp4") != film)
+		wrong("carol cannot read the film");
+}
+
+static void laptops_keep_a_tunnel_while_one_of_the_three_declines_a_folder(void)
+{
+	connect_laptops_without_tunnel();
+	for (struct machine *machine = alice; machine <= carol; machine++) {
+		say(machine, CHOICE_NO, "trip");
+		wait_for(CONNECT_TIME);
+		expect_tunnel(true);
+		wait_for(NEED_TIME + MINUTE);
+		expect_tunnel(true);
+		say(machine, CHOICE_AUTO, "trip");
+		wait_for(NEED_TIME + MINUTE);
+		expect_tunnel(false);
+	}
+}
+
+static void a_laptop_whose_kubo_never_dials_keeps_its_tunnel(void)
+{
+	peers_use_relays();
+	move_machine(bob, 1);
+	move_machine(carol, 2);
+	set_up(alice, HOLDER);
+	add_member(bob, HOLDER);
+	peers_configure(
+	    json_pack("{s{s{ss}}}", "ipfs_connector", "ipfshttp", "connect_swarms_delay", "0s"));
+	add_member(carol, HOLDER);
+	wait_for(MINUTE);
+	expect_tunnel(true);
+}
+
 const struct scenario relay_scenarios[] = {
 	SCENARIO(two_laptops_that_cannot_meet_hold_the_two_copies_of_a_folder),
 	SCENARIO(one_open_port_on_one_machine_suffices),
@@ -364,5 +448,9 @@ const struct scenario relay_scenarios[] = {
 	SCENARIO(raft_commits_while_a_direct_connection_replaces_the_circuit_to_the_leader),
 	SCENARIO(no_problem_shows_while_circuits_and_tunnels_are_set_up),
 	SCENARIO(peers_with_high_water_connections_start_no_circuits),
+	SCENARIO(a_pin_that_the_server_cannot_supply_gets_a_tunnel_for_10_minutes),
+	SCENARIO(a_read_that_the_server_cannot_supply_does_not_fail),
+	SCENARIO(laptops_keep_a_tunnel_while_one_of_the_three_declines_a_folder),
+	SCENARIO(a_laptop_whose_kubo_never_dials_keeps_its_tunnel),
 	{ NULL, NULL, NULL },
 };

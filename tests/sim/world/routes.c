@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/choices.h"
+#include "cluster/members/no_copies.h"
 #include "daemon/daemon_internal.h"
 #include "net/host/host.h"
+#include "store/store.h"
 #include "tests/sim/world/causes.h"
 #include "tests/sim/world/kubo/wires.h"
 #include "tests/sim/world/peer.h"
@@ -150,12 +153,26 @@ struct route {
 	struct peerid target;
 	bool is_connected;
 	struct machine *relay;
+	/* The relay keeps everything, and so does this peer, whose pins have not failed. */
+	bool may_spare_tunnel;
 };
+
+static bool may_spare_tunnel(const struct cluster *cluster, const struct peerid *relay)
+{
+	struct store_info info;
+
+	return cluster->opt.kubo_config->connect_swarms_delay_ms > 0 &&
+	       !cluster_holds_no_copies(cluster, relay) &&
+	       !choices_has(cluster, relay, CHOICE_NO) &&
+	       store_info_read(cluster->opt.store, &info) == 0 &&
+	       info.by_status[STATUS_REMOTE] == 0 && info.by_status[STATUS_PIN_ERROR] == 0;
+}
 
 static void on_question(struct mbox_msg *question)
 {
 	struct route *route = container_of(question, struct route, question);
-	const struct host *host = peer_of(fiber_machine())->cluster->host;
+	const struct cluster *cluster = peer_of(fiber_machine())->cluster;
+	const struct host *host = cluster->host;
 	struct peerid via;
 
 	route->is_connected = host && host_is_connected(host, &route->target);
@@ -163,6 +180,7 @@ static void on_question(struct mbox_msg *question)
 		each_machine (machine)
 			if (strcmp(peer_id_of(machine), peerid_text(&via).s) == 0)
 				route->relay = machine;
+	route->may_spare_tunnel = route->relay && may_spare_tunnel(cluster, &via);
 	fibers_wake(route);
 }
 
@@ -207,7 +225,8 @@ static const char *find_flaw(struct machine *a, struct machine *b)
 		return "a needless circuit";
 	if (!route.relay && network_is_cut(a, b))
 		return "a dead connection";
-	if (!node_is_connected(node, other))
+	if (!node_is_connected(node, other) &&
+	    !(route.may_spare_tunnel && node_is_connected(node, node_of(route.relay))))
 		return "no connection of Kubo";
 	if (wires_connect(node, other) && node_can_connect(node, other))
 		return "a needless tunnel";

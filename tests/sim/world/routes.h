@@ -44,9 +44,9 @@ void routes_await_keepalives(void);
 struct machine *routes_find_relay(struct machine *machine, struct machine *other);
 
 /* Leaves the faults as they are, and waits for at most @bound until all working members that are
- * not apart are connected, and so are their Kubos. Each connection must be direct if it can be. If
- * that covers all members, none may report a problem about connections. It does nothing without
- * fuse.relay. */
+ * not apart are connected, and so are their Kubos, unless their tunnel is spare. Each connection
+ * must be direct if it can be. If that covers all members, none may report a problem about
+ * connections. It does nothing without fuse.relay. */
 void expect_routes_within(int64_t bound);
 
 /* Does the same, with a bound that allows for the longest pause between two dials. */

@@ -14,14 +14,18 @@ static struct tunnels {
 	enum tunnel_state state;
 	unsigned opened;
 	bool is_offered, is_admitted;
+	bool is_theirs; /* The member has opened the tunnel. */
+	bool is_relayed;
 } fake;
 
 static int64_t now_ms = 1000000;
-static struct peerid member, node;
+static struct peerid member, node, relay;
+static struct peerid nodes[2]; /* the Kubo of the relay, and that of the member */
 
 int64_t __wrap_clock_mono_ms(void);
 bool __wrap_host_speaks(const struct host *host, const struct peerid *peer, const char *protocol);
 bool __wrap_relay_admits(const struct cluster *cluster, const struct peerid *peer);
+bool __wrap_host_relay_of(const struct host *host, const struct peerid *peer, struct peerid *ret);
 
 int64_t __wrap_clock_mono_ms(void)
 {
@@ -30,12 +34,18 @@ int64_t __wrap_clock_mono_ms(void)
 
 bool __wrap_host_speaks(const struct host *host, const struct peerid *peer, const char *protocol)
 {
-	return fake.is_offered;
+	return fake.is_offered && peerid_equal(peer, &member);
 }
 
 bool __wrap_relay_admits(const struct cluster *cluster, const struct peerid *peer)
 {
 	return fake.is_admitted;
+}
+
+bool __wrap_host_relay_of(const struct host *host, const struct peerid *peer, struct peerid *ret)
+{
+	*ret = relay;
+	return fake.is_relayed && peerid_equal(peer, &member);
 }
 
 int tunnels_new(const struct tunnel_options *opt, struct tunnels **ret)
@@ -74,12 +84,18 @@ int tunnel_open(struct tunnels *tunnels, const struct peerid *peer, struct multi
 
 void tunnel_close(struct tunnels *tunnels, const struct peerid *peer)
 {
-	fake.state = TUNNEL_NONE;
+	if (peerid_equal(peer, &member))
+		fake.state = TUNNEL_NONE;
 }
 
 enum tunnel_state tunnel_state(const struct tunnels *tunnels, const struct peerid *peer)
 {
-	return fake.state;
+	return peerid_equal(peer, &member) ? fake.state : TUNNEL_NONE;
+}
+
+bool tunnel_is_ours(const struct tunnels *tunnels, const struct peerid *peer)
+{
+	return fake.state != TUNNEL_NONE && !fake.is_theirs && peerid_equal(peer, &member);
 }
 
 static void pass(struct fix *f, unsigned seconds)
@@ -194,4 +210,106 @@ TUNNEL_TEST(all_connections_are_renewed_once_if_one_overlaps_with_a_tunnel)
 	fake.opt.ended(fake.opt.arg, &member);
 	pass(f, 5);
 	assert_int_equal(2, kubo_fake_calls(f->kubo, KUBO_FAKE_DISCONNECT));
+}
+
+/* ---- spare tunnels ---- */
+
+/* The member has the smaller ID, and is reached through a relay whose Kubo is connected. */
+static void meet_through_relay(struct fix *f)
+{
+	struct rpc_id id = { .ipfs = { .addresses = &f->address, .n_addresses = 1 } };
+
+	meet(f, 0);
+	id.peer = relay = f->friend;
+	peerid_from_ed25519((const uint8_t[32]){ 3 }, &id.ipfs.peer);
+	nodes[0] = id.ipfs.peer;
+	nodes[1] = node;
+	fake.is_relayed = true;
+	kubo_fake_peers(f->kubo, nodes, 1);
+	links_note_id(f->cluster, &id);
+	pass(f, 100);
+	assert_int_equal(0, fake.opened);
+}
+
+static void connect_tunnel(struct fix *f)
+{
+	fake.state = TUNNEL_OPEN;
+	kubo_fake_peers(f->kubo, nodes, 2);
+}
+
+/* Makes Kubo fetch a pin whose content does not arrive. */
+static void start_fetch(struct fix *f)
+{
+	struct cid cid;
+
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, true);
+	tracker_pin_put(f->cluster->tracker, fix_pin(f, 1, STATUS_PIN_QUEUED));
+	fix_until(f, tracker_stalled_pins(f->cluster->tracker, 0, 0, &cid, 1) > 0);
+}
+
+TUNNEL_TEST(a_request_that_waits_for_3_seconds_gets_a_tunnel_for_10_minutes)
+{
+	struct kubo_wait wait = { 0 };
+
+	meet_through_relay(f);
+	kubo_wait_begin(&wait, cluster_fetching_config(f->cluster).waits);
+	pass(f, 2);
+	kubo_wait_note_progress(&wait);
+	assert_int_equal(3, seconds_until(f, TUNNEL_LISTENING));
+	kubo_wait_end(&wait);
+	connect_tunnel(f);
+	assert_int_equal(600, seconds_until(f, TUNNEL_NONE));
+	kubo_fake_peers(f->kubo, nodes, 1);
+	assert_int_equal(1000, seconds_until(f, TUNNEL_LISTENING));
+}
+
+TUNNEL_TEST(a_pin_that_stalls_for_30_seconds_gets_a_tunnel_until_its_fetch_ends)
+{
+	meet_through_relay(f);
+	start_fetch(f);
+	assert_true(links_has_spared_tunnel(f->cluster));
+	assert_int_equal(30, seconds_until(f, TUNNEL_LISTENING));
+	assert_false(links_has_spared_tunnel(f->cluster));
+	connect_tunnel(f);
+	for (unsigned blocks = 1; blocks < 70; blocks++) {
+		kubo_fake_progress(f->kubo, &f->pin.cid, blocks);
+		pass(f, 10);
+	}
+	assert_int_equal(TUNNEL_OPEN, fake.state);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, false);
+	assert_in_range(seconds_until(f, TUNNEL_NONE), 1, 5);
+}
+
+TUNNEL_TEST(a_peer_with_a_remote_pin_needs_all_tunnels)
+{
+	meet_through_relay(f);
+	fix_pin(f, 1, STATUS_REMOTE);
+	assert_int_equal(1, seconds_until(f, TUNNEL_LISTENING));
+	connect_tunnel(f);
+	assert_int_equal(1000, seconds_until(f, TUNNEL_NONE));
+}
+
+TUNNEL_TEST(a_peer_with_a_failed_pin_needs_all_tunnels)
+{
+	meet_through_relay(f);
+	fix_pin(f, 1, STATUS_PIN_ERROR);
+	assert_int_equal(1, seconds_until(f, TUNNEL_LISTENING));
+}
+
+TUNNEL_TEST(a_tunnel_replaces_the_kubo_of_the_relay_only_while_that_is_not_connected)
+{
+	meet_through_relay(f);
+	kubo_fake_peers(f->kubo, nodes, 0);
+	assert_in_range(seconds_until(f, TUNNEL_LISTENING), 6, 8);
+	start_fetch(f);
+	connect_tunnel(f);
+	assert_in_range(seconds_until(f, TUNNEL_NONE), 1, 2);
+}
+
+TUNNEL_TEST(a_spare_tunnel_stays_if_the_member_has_opened_it)
+{
+	meet_through_relay(f);
+	fake.is_theirs = true;
+	connect_tunnel(f);
+	assert_int_equal(1000, seconds_until(f, TUNNEL_NONE));
 }

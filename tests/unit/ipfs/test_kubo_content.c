@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "ipfs/kubo_waits.h"
 #include "tests/unit/ipfs/kubo_fixture.h"
 
 struct data_got {
@@ -112,4 +113,33 @@ TEST_WITH(an_export_that_fails_returns_the_blocks_before, fix_setup, fix_teardow
 	assert_true(g.status < 0);
 	assert_int_equal(6, g.data.len);
 	buf_deinit(&g.data);
+}
+
+TEST_WITH(only_calls_that_ask_other_nodes_are_recorded_as_waits, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = { HEAD(500), { FAKE_END } };
+	struct kubo_waits waits;
+	struct fix *f = *state;
+
+	kubo_waits_init(&waits, NULL);
+	f->cfg.waits = &waits;
+	http_fake_route(f->fake, "/api/v0/pin/add", steps);
+	fix_serve(f, "/api/v0/block/get", steps);
+	for (int is_local = 0; is_local <= 1; is_local++) {
+		struct data_got block = { 0 };
+		struct got pin = { .f = f };
+
+		assert_int_equal(
+		    0, kubo_block_get(f->kubo, &f->a, is_local, LONG_MS, got_data, &block, NULL));
+		assert_int_equal(is_local, list_empty(&waits.running));
+		fix_wait(f, &block.done);
+		buf_deinit(&block.data);
+		assert_true(list_empty(&waits.running));
+		assert_int_equal(0, kubo_pin_add(f->kubo, &f->a, -1, is_local, NULL, NULL, got_done,
+						 &pin, NULL));
+		assert_int_equal(is_local, list_empty(&waits.running));
+		fix_wait(f, &pin.done);
+		assert_true(list_empty(&waits.running));
+	}
+	kubo_waits_deinit(&waits);
 }

@@ -285,6 +285,8 @@ TUNNEL_TEST(of_two_tunnels_that_cross_that_of_the_smaller_id_stays)
 	assert_passes(f, here, there);
 	assert_passes(f, there, here);
 	assert_int_equal(0, smaller->requests);
+	assert_true(tunnel_is_ours(smaller->tunnels, smaller->other));
+	assert_false(tunnel_is_ours(greater->tunnels, greater->other));
 	close(here);
 	close(there);
 }

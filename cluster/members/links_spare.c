@@ -1,0 +1,61 @@
+#include "cluster/members/links_spare.h"
+
+#include "cluster/members/choices.h"
+#include "cluster/members/links_internal.h"
+#include "cluster/members/no_copies.h"
+#include "net/relay/tunnel.h"
+#include "tracker/tracker.h"
+
+/* A pin has stalled after this time without progress. On a slow line, the relay itself can need
+ * many seconds for the next block. */
+#define PIN_STALL_MS 30000
+/* Any other request has stalled after this time. Some time out after 5 s, and a read after 15 s. */
+#define REQUEST_STALL_MS 3000
+/* No tunnel is spare for this time after the last sign that the relay does not suffice. */
+#define NEED_MS (10 * 60 * 1000)
+
+static bool has_stalled_pin(struct cluster *cluster, int64_t ms)
+{
+	struct cid cid;
+
+	return tracker_stalled_pins(cluster->tracker, ms, 0, &cid, 1) > 0;
+}
+
+/* A peer with remote pins does not wait for a stall, because listings of their content are far less
+ * patient. The failed pins include the copies with holes. */
+static bool may_lack_source(struct cluster *cluster)
+{
+	struct store_info info;
+
+	return store_info_read(cluster->opt.store, &info) < 0 ||
+	       info.by_status[STATUS_REMOTE] > 0 || info.by_status[STATUS_PIN_ERROR] > 0 ||
+	       has_stalled_pin(cluster, PIN_STALL_MS) ||
+	       kubo_waits_longest_ms(&cluster->kubo_waits) >= REQUEST_STALL_MS;
+}
+
+void links_spare_tick(struct cluster *cluster, int64_t now)
+{
+	if (cluster->tracker && may_lack_source(cluster))
+		cluster->links->tunnel.needed_until_ms = now + NEED_MS;
+}
+
+static bool supplies_all(const struct cluster *cluster, const struct member_link *relay)
+{
+	return relay && relay->is_connected && !relay->is_down &&
+	       !cluster_holds_no_copies(cluster, &relay->peer) &&
+	       !choices_has(cluster, &relay->peer, CHOICE_NO);
+}
+
+bool links_spare_applies(struct cluster *cluster, const struct member_link *link, int64_t now)
+{
+	struct peerid relay;
+
+	/* A member that never dials could not get a tunnel when it needs one. */
+	if (!cluster->tracker || now < cluster->links->tunnel.needed_until_ms ||
+	    link->report.never_dials || !host_speaks(cluster->host, &link->peer, TUNNEL_PROTOCOL) ||
+	    !host_relay_of(cluster->host, &link->peer, &relay) ||
+	    !supplies_all(cluster, links_find(cluster->links, &relay)))
+		return false;
+	/* A running fetch may owe its progress to a tunnel that a stall has caused. */
+	return !link->tunnel.was_needed || !has_stalled_pin(cluster, 0);
+}
