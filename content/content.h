@@ -113,6 +113,11 @@ struct content_cluster {
 	/* Makes the peer postpone its automatic garbage collections, or with false ends one such
 	 * request. */
 	void (*delay_gc)(void *arg, bool delays);
+	/* Returns a number that identifies the running garbage collection if new blocks should wait
+	 * for its end, and otherwise 0. The callback may be NULL. */
+	int64_t (*gc_to_await)(void *arg);
+	/* Reports that a version waits for that collection, or with false that it has stopped. */
+	void (*note_gc_wait)(void *arg, bool waits);
 	/* Reports that @block of the pin @cid is damaged, or that no node has sent it. */
 	void (*report_damage)(void *arg, const struct cid *cid, const struct cid *block);
 	/* Returns whether @block is a hole of a copy on this peer, and then sets @ret. The callback

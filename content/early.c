@@ -204,6 +204,9 @@ static int send_leaves(struct content *content, struct upload *upload, struct ea
 	    content->cluster.arg, SENDERS * batch->n_leaves * content->overlay.limits.leaf_bytes,
 	    NULL);
 
+	/* The version would rely on leaves that the collection has deleted. */
+	if (r == 0 && upload_gc_to_await(&content->cluster) != 0)
+		r = -EAGAIN;
 	list_each_entry (struct early_leaf, entry, &batch->leaves, link) {
 		if (r == 0 && atomic_load(&content->stopping))
 			r = -ESHUTDOWN;

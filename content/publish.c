@@ -212,6 +212,7 @@ static int put_block(void *arg, const struct cid *cid, const void *data, size_t 
 		r = probe_block(publisher, cid, data, n);
 	if (r < 0)
 		return r;
+	publisher->upload.awaits_gc = publisher->change != NULL;
 	publisher->upload.excludes_gc =
 	    publisher->change && publisher->change->lost_holds >= LOST_HOLDS_MAX;
 	if (publisher->cached < CACHED_BYTES || n < UNIXFS_LEAF_BYTES) {
@@ -703,11 +704,19 @@ void publish_wake(struct content *content)
 	uv_cond_broadcast(&content->changed);
 }
 
+static int64_t last_sign_of_life(const struct publisher *publisher)
+{
+	const int64_t progress_ms = atomic_load(&publisher->progress_ms);
+	const int64_t waited_ms = atomic_load(&publisher->upload.waited_ms);
+
+	return progress_ms > waited_ms ? progress_ms : waited_ms;
+}
+
 int64_t publish_progress_ms(struct content *content, const struct change *change)
 {
 	for (struct publisher *publisher = content->publishers;
 	     publisher < content->publishers + PUBLISHERS; publisher++)
 		if (publisher->change == change)
-			return atomic_load(&publisher->progress_ms);
+			return last_sign_of_life(publisher);
 	return INT64_MAX;
 }

@@ -73,5 +73,5 @@ void publish_end(struct content *content);
 void publish_wake(struct content *content);
 
 /* Returns the monotonic time at which the running attempt to store @change last made progress, or
- * INT64_MAX if no attempt is running. */
+ * waited for a garbage collection. Returns INT64_MAX if no attempt is running. */
 int64_t publish_progress_ms(struct content *content, const struct change *change);

@@ -15,6 +15,7 @@
 #define FORM_TYPE "multipart/form-data; boundary="
 /* Once the request runs, the buffer is sent whenever it has this many bytes. */
 #define PART_BYTES ((size_t)128 << 10)
+#define GC_CHECK_MS 50 /* interval of the checks for the end of a garbage collection */
 #define MEMORY_MAX ((size_t)4 << 30)
 /* The space for the name of a block in the final folder, which is its index in decimal. */
 #define NAME_BYTES 24
@@ -63,12 +64,39 @@ static void delay_gc(struct upload *upload, bool delays)
 	upload->delays_gc = delays;
 }
 
+int64_t upload_gc_to_await(const struct content_cluster *cluster)
+{
+	return cluster->gc_to_await ? cluster->gc_to_await(cluster->arg) : 0;
+}
+
+/* Waits for only one collection, so that a series of them cannot keep a version from being stored.
+ */
+static void await_gc(struct upload *upload)
+{
+	const struct content_cluster *cluster = upload->cluster;
+	const int64_t collection = upload_gc_to_await(cluster);
+
+	if (collection == 0)
+		return;
+	cluster->note_gc_wait(cluster->arg, true);
+	while (!atomic_load(upload->kubo.stop) && upload_gc_to_await(cluster) == collection) {
+		uv_sleep(GC_CHECK_MS);
+		atomic_store(&upload->waited_ms, clock_mono_ms());
+	}
+	cluster->note_gc_wait(cluster->arg, false);
+}
+
+static int start_request(struct upload *upload)
+{
+	if (upload->awaits_gc)
+		await_gc(upload);
+	return blocking_kubo_import_begin(&upload->kubo, upload->type, upload->excludes_gc);
+}
+
 /* Sends the buffered bytes, and first starts the request if it is not running. */
 static int send_out(struct upload *upload)
 {
-	int r = upload->is_running
-		    ? 0
-		    : blocking_kubo_import_begin(&upload->kubo, upload->type, upload->excludes_gc);
+	int r = upload->is_running ? 0 : start_request(upload);
 
 	delay_gc(upload, true);
 	if (r == 0) {

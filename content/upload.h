@@ -3,10 +3,10 @@
  * ends with an extra folder that links to every uploaded block, and Kubo then pins the extra
  * folder. This temporary pin is called a hold.
  *
- * An upload normally does not wait for a garbage collection. pinfs starts none by itself during an
- * upload. If a user starts one, the hold may lack blocks, or stay unpinned. So the redo log keeps
- * the content until a checked copy exists, and upload_check_hold tells when it has to be sent
- * again.
+ * An upload normally takes no lock against garbage collections. It can wait for a running one, and
+ * pinfs starts none by itself during an upload. If one runs nevertheless, the hold may lack blocks,
+ * or stay unpinned. So the redo log keeps the content until a checked copy exists, and
+ * upload_check_hold tells when it has to be sent again.
  *
  * Threads: one thread uses an upload, without content.lock.
  * Ownership: the caller zeroes the struct, sets upload.cluster, and initializes and closes
@@ -30,6 +30,11 @@ struct upload {
 	/* The upload waits for a running collection, and keeps further ones out until its hold is
 	 * pinned. The caller may set this before the first block. */
 	bool excludes_gc;
+	/* The request starts only after the collection that upload_gc_to_await names. The caller
+	 * may set this before the first block. */
+	bool awaits_gc;
+	/* The monotonic time at which an upload last waited for it. Any thread may read this. */
+	_Atomic int64_t waited_ms;
 	bool delays_gc;  /* The upload postpones the automatic garbage collections. */
 	bool fills_hole; /* One of the blocks is a hole, and the peer has not been told yet. */
 	bool is_running; /* The request to Kubo has started. */
@@ -41,6 +46,9 @@ struct upload {
 	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
 	struct path repository;
 };
+
+/* Returns the result of content_cluster.gc_to_await, or 0 if there is no such callback. */
+int64_t upload_gc_to_await(const struct content_cluster *cluster);
 
 /* Adds the block @cid with its @n bytes to the upload. The block may stay in a buffer until
  * upload_commit. But if Kubo's copy of it is known to be damaged or lost, that is healed at once.

@@ -9,6 +9,7 @@
 #include "cluster/context/request.h"
 #include "cluster/members/choices.h"
 #include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
@@ -28,8 +29,13 @@
 #include "tracker/scrub.h"
 #include "tracker/space.h"
 #include "tracker/tracker.h"
+#include "util/clock.h"
 #include "util/container.h"
 #include "util/mbox.h"
+#include "util/timer.h"
+
+/* A version waits for a garbage collection until that has run for this time. */
+#define SHORT_GC_MS timer_ms("files_gc", 10000)
 
 /* ---- callbacks that block ---- */
 
@@ -248,6 +254,37 @@ static void delay_gc(void *arg, bool delays)
 		tracker_delay_gc(tracker, delays);
 }
 
+static bool find_copier(void *arg, const struct member *member)
+{
+	bool *has_copier = arg;
+
+	*has_copier = member->connected && member->trusted;
+	return !*has_copier;
+}
+
+/* A collection deletes the new blocks of a version, unless another member copies them first. That
+ * risk is worth taking only if there is such a member, and the wait is long or cannot end. */
+static int64_t gc_to_await(void *arg)
+{
+	struct folders *folders = arg;
+	struct tracker *tracker = tracker_of(folders);
+	const int64_t since_ms = tracker ? tracker_collecting_since_ms(tracker) : 0;
+	bool has_copier = false;
+
+	if (since_ms == 0 || (clock_mono_ms() - since_ms < SHORT_GC_MS && !folders->is_frozen))
+		return since_ms;
+	cluster_each_member(folders->cluster, find_copier, &has_copier);
+	return has_copier ? 0 : since_ms;
+}
+
+static void note_gc_wait(void *arg, bool waits)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	if (tracker)
+		tracker_count_waiting_version(tracker, waits);
+}
+
 struct damage_message {
 	struct mbox_msg msg;
 	struct cluster *cluster;
@@ -400,6 +437,8 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .extend_hold = extend_hold,
 					 .delay_unpins = delay_unpins,
 					 .delay_gc = delay_gc,
+					 .gc_to_await = gc_to_await,
+					 .note_gc_wait = note_gc_wait,
 					 .report_damage = report_damage,
 					 .find_hole = find_hole,
 					 .retry_holes = retry_holes,

@@ -35,12 +35,12 @@ struct folders {
 
 	/* ---- only for the loop's thread ---- */
 
-	bool is_frozen;    /* The shutdown has begun. */
 	bool drains;       /* The shutdown waits for changes to be stored. */
 	int64_t frozen_ms; /* the monotonic time at which the shutdown began */
 
 	/* ---- for any thread ---- */
 
+	atomic_bool is_frozen; /* The shutdown has begun. */
 	/* folders_drain has returned true. The peer is about to close, so other threads must not
 	 * wait for it any more, or post requests. */
 	atomic_bool is_drained;

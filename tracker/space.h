@@ -129,6 +129,15 @@ void tracker_delay_gc(struct tracker *tracker, bool delays);
  * it does for a queued pin. Any thread may call it. */
 void tracker_note_gc_waiter(struct tracker *tracker);
 
+/* Counts a version that waits for the running collection like a queued pin: an early collection
+ * gives way to it, and a long one is reported. Each call with @waits needs one without. Any thread
+ * may call it. */
+void tracker_count_waiting_version(struct tracker *tracker, bool waits);
+
+/* Returns the monotonic time at which the running collection began, or was noticed if another
+ * program has asked for it. Returns 0 if there is none. Any thread may call it. */
+int64_t tracker_collecting_since_ms(struct tracker *tracker);
+
 /* Returns whether Kubo is collecting garbage, whoever has asked for that. Any thread may call it.
  */
 bool tracker_is_collecting(struct tracker *tracker);

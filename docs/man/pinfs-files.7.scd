@@ -191,7 +191,14 @@ take 5 seconds longer. If no holder receives the pin, it fails after
 only one copy is wanted. *sync files/* waits for all names. Older files can be
 missing on the holder, but only if this peer lacks them too.
 
-Reading _files/NAME~stored_ does the same and returns the CID, and
+While Kubo collects garbage, a new version waits, and so does *sync*: until the
+collection has run for 10 seconds, or until its end if no other peer is
+connected. _status/files_ names the collection meanwhile. If a long collection
+deletes a version before another peer has copied it, the content is sent again.
+But if the files have changed since, that earlier version stays incomplete, and
+is reported until it expires.
+
+Reading _files/NAME~stored_ does the same as *sync*, and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
 program, as in another container, its *fsync* of a name waits as *sync* does,
 unless files in that name are open for writing. The *sync* of the Rust coreutils

@@ -200,6 +200,7 @@ is_locked() {
 
 @test "while a collection on the writer is blocked, another holder stores the changes, and health/problems names the collection" {
 	local root version
+	timers files_gc=1s
 	holders_start
 	put "$F1/notes" today:one
 	await_copies "$(store notes)"

@@ -67,22 +67,29 @@ void repo_gc_publish(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 }
 
-bool tracker_is_collecting(struct tracker *tracker)
+int64_t tracker_collecting_since_ms(struct tracker *tracker)
 {
-	bool is_collecting;
+	int64_t since_ms;
 
 	pthread_mutex_lock(&tracker->lock);
-	is_collecting = tracker->space.gc.since_ms != 0;
+	since_ms = tracker->space.gc.since_ms;
 	pthread_mutex_unlock(&tracker->lock);
-	return is_collecting;
+	return since_ms;
 }
 
-static uint64_t count_queued_pins(const struct tracker *tracker)
+bool tracker_is_collecting(struct tracker *tracker)
 {
+	return tracker_collecting_since_ms(tracker) != 0;
+}
+
+static uint64_t count_waiting_pins(const struct tracker *tracker)
+{
+	const uint64_t n_versions = (uint64_t)atomic_load(&tracker->space.gc.n_waiting_versions);
 	struct store_info info;
 
-	return store_info_read(tracker->opt.store, &info) == 0 ? info.by_status[STATUS_PIN_QUEUED]
-							       : 0;
+	if (store_info_read(tracker->opt.store, &info) < 0)
+		return n_versions;
+	return n_versions + info.by_status[STATUS_PIN_QUEUED];
 }
 
 void repo_gc_problems(struct tracker *tracker, struct problems *problems)
@@ -106,7 +113,7 @@ void repo_gc_problems(struct tracker *tracker, struct problems *problems)
 	pthread_mutex_unlock(&tracker->lock);
 	if (since_ms == 0 || clock_mono_ms() < since_ms + GC_NOTICED_MS)
 		return;
-	n_pins = count_queued_pins(tracker);
+	n_pins = count_waiting_pins(tracker);
 	if (n_pins > 0)
 		problems_add(problems, PROBLEM_COLLECTION_SLOW,
 			     fact_number("seconds", (clock_mono_ms() - since_ms) / 1000),
@@ -639,7 +646,7 @@ void repo_gc_start_if_due(struct tracker *tracker, const struct room *room, bool
 static bool delays_work(const struct tracker *tracker)
 {
 	return atomic_load(&tracker->space.gc.has_waiter) ||
-	       atomic_load(&tracker->space.gc.n_delays) > 0 || count_queued_pins(tracker) > 0;
+	       atomic_load(&tracker->space.gc.n_delays) > 0 || count_waiting_pins(tracker) > 0;
 }
 
 /* The record is written when a collection has ended, and at the first unpin after it. */

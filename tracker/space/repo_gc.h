@@ -46,12 +46,13 @@ struct repo_gc {
 	enum partial_pin_urgency urgency;
 	bool is_early; /* see room.h */
 	enum gc_cancellation cancellation;
-	atomic_bool has_waiter;       /* see tracker_note_gc_waiter */
-	bool is_postponed;            /* the last result of room_is_postponed */
-	bool has_record;              /* The schedule is worth a record (gc_record.h). */
-	struct room recorded;         /* the schedule in that record */
-	bool knows_all_holes;         /* Each partial copy had its frame when the @call began. */
-	struct block_marks met_holes; /* the errors of Kubo about other holes */
+	atomic_bool has_waiter;        /* see tracker_note_gc_waiter */
+	atomic_int n_waiting_versions; /* see tracker_count_waiting_version */
+	bool is_postponed;             /* the last result of room_is_postponed */
+	bool has_record;               /* The schedule is worth a record (gc_record.h). */
+	struct room recorded;          /* the schedule in that record */
+	bool knows_all_holes;          /* Each partial copy had its frame when the @call began. */
+	struct block_marks met_holes;  /* the errors of Kubo about other holes */
 	/* The errors about any holes since a collection has last met none. */
 	struct block_marks searched_holes;
 	atomic_bool has_met_hole; /* A copy with a hole has stopped the last collection. */

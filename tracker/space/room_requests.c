@@ -199,6 +199,11 @@ void tracker_note_gc_waiter(struct tracker *tracker)
 	atomic_store(&tracker->space.gc.has_waiter, true);
 }
 
+void tracker_count_waiting_version(struct tracker *tracker, bool waits)
+{
+	atomic_fetch_add(&tracker->space.gc.n_waiting_versions, waits ? 1 : -1);
+}
+
 int64_t tracker_gc_freed_bytes(struct tracker *tracker)
 {
 	int64_t bytes;

@@ -1,4 +1,4 @@
-/* Scenarios in which the collections of a lone holder take long. */
+/* Scenarios in which collections take long, mostly those of a lone holder. */
 #include <errno.h>
 #include <string.h>
 
@@ -16,6 +16,7 @@
 /* How much of its limit the repository uses. */
 #define EARLY_PERCENT 91
 #define URGENT_PERCENT 97
+#define SHORT_TIME (10 * SECOND) /* A version always waits for a collection of this age. */
 
 static struct cid garbage;
 
@@ -299,6 +300,99 @@ static void edits_requests_and_crashes_at_any_moment_of_a_collection_lose_nothin
 	expect_own_copy(alice);
 }
 
+/* ---- saving during a collection ---- */
+
+static void request_collection(int64_t duration)
+{
+	node_of(alice)->collection_time = duration;
+	free_space(alice);
+	await_collection(node_of(alice)->n_gc_calls + !node_of(alice)->collection, STORE_TIME);
+}
+
+static size_t count_versions(struct machine *machine)
+{
+	static struct buf versions;
+
+	need(files_list_versions(machine, &versions) >= 0);
+	return versions.len / sizeof(struct pinned_version);
+}
+
+static void expect_versions(struct machine *machine, size_t n)
+{
+	if (count_versions(machine) != n)
+		wrong("%s has %zu versions, in place of %zu", machine->name,
+		      count_versions(machine), n);
+}
+
+static void expect_whole_versions(void)
+{
+	settle();
+	if (!expect_no_problem_if_whole())
+		wrong("each version should have its content");
+}
+
+static void saves_of_a_machine_that_is_alone_wait_for_the_whole_collection(void)
+{
+	share_a_folder(2);
+	stop(bob);
+	request_collection(COLLECTION_TIME);
+	for (int i = 0; i < 3; i++) {
+		save(alice, "trip/plan.txt");
+		wait_for(MINUTE);
+	}
+	expect_versions(alice, 1);
+	if (!files_has_problem(alice, PROBLEM_COLLECTION_SLOW) ||
+	    files_has_problem(alice, PROBLEM_FOLDER_UNSTORED))
+		wrong("alice should report the collection, and no failure");
+	wait_for(COLLECTION_TIME);
+	expect_whole_versions();
+}
+
+static void with_another_member_a_save_waits_only_for_a_short_collection(void)
+{
+	int write;
+
+	share_a_folder(2);
+	request_collection(COLLECTION_TIME);
+	write = save(alice, "trip/plan.txt");
+	wait_for(SHORT_TIME - 3 * SECOND);
+	expect_versions(bob, 1);
+	expect_within(STORE_TIME, bob, "trip/plan.txt", write);
+	wait_for(COLLECTION_TIME);
+	expect_whole_versions();
+}
+
+static void a_shutdown_passes_a_waiting_save_to_another_member(void)
+{
+	int write;
+
+	share_a_folder(2);
+	request_collection(COLLECTION_TIME);
+	write = save(alice, "trip/plan.txt");
+	wait_for(3 * SECOND);
+	stop(alice);
+	expect_within(0, bob, "trip/plan.txt", write);
+}
+
+static void a_save_that_waits_for_a_collection_survives_a_shutdown_and_ipfs_free(void)
+{
+	int write;
+
+	share_a_folder(1);
+	request_collection(COLLECTION_TIME);
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	stop(alice);
+	start(alice);
+	settle();
+	request_collection(20 * SECOND);
+	write = save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	succeeds(alice, files_free(alice, "trip"));
+	expect_whole_versions();
+	expect_file("trip/plan.txt", write);
+}
+
 const struct scenario collection_scenarios[] = {
 	SCENARIO(an_early_collection_gives_way_to_a_pin_and_is_repeated_after_a_rest),
 	SCENARIO(a_collection_that_gave_way_begins_again_when_it_is_urgent),
@@ -313,5 +407,9 @@ const struct scenario collection_scenarios[] = {
 	SCENARIO(if_kubo_dies_during_two_collections_they_pause_and_the_problem_names_memory),
 	SCENARIO(no_version_ends_while_an_early_collection_is_put_off),
 	SCENARIO(edits_requests_and_crashes_at_any_moment_of_a_collection_lose_nothing),
+	SCENARIO(saves_of_a_machine_that_is_alone_wait_for_the_whole_collection),
+	SCENARIO(with_another_member_a_save_waits_only_for_a_short_collection),
+	SCENARIO(a_shutdown_passes_a_waiting_save_to_another_member),
+	SCENARIO(a_save_that_waits_for_a_collection_survives_a_shutdown_and_ipfs_free),
 	{ NULL },
 };
