@@ -28,6 +28,10 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
  */
 int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e);
 
+/* Returns how many more of such bytes fit on Kubo's disk before tracker_room_pass refuses them, or
+ * UINT64_MAX if that is unknown. The caller must not have more than that under way. */
+uint64_t tracker_room_passable(struct tracker *tracker);
+
 /* Sets how many @bytes a restore has pinned in Kubo for now, for which no version ends. It also has
  * the size of the repository read again soon. */
 void tracker_room_restore(struct tracker *tracker, uint64_t bytes);

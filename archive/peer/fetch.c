@@ -1,6 +1,7 @@
 #include "archive/peer/fetch.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
@@ -10,6 +11,7 @@
 #include "tracker/space.h"
 #include "tracker/tracker.h"
 #include "types/cid_set.h"
+#include "types/status_fault.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/quote.h"
@@ -128,6 +130,11 @@ static void explain_refusal(struct fetch *fetch)
 		    "with smaller blocks, or keep it with `ipfs dag export`, and then remove its "
 		    "pin",
 		    KUBO_BLOCK_MAX >> 20);
+	else if (status_fault(refusal->msg, strlen(refusal->msg)) == FAULT_DISK_FULL)
+		err_set(
+		    &obstacle, -EIO,
+		    "Kubo could not store a block, because its disk is full; free space there, or "
+		    "use a machine that holds this content");
 	else
 		err_set(&obstacle, -EIO,
 			"Kubo has refused a block (%.200s); save on another machine, or remove the "
@@ -293,9 +300,12 @@ static void check_room(struct fetch *fetch)
 {
 	struct err obstacle;
 	const int r = tracker_room_pass(fetch->tracker, fetch->fetched, &obstacle);
+	const uint64_t passable = tracker_room_passable(fetch->tracker);
 	const bool pauses = r == -EAGAIN;
 
 	fetch->fetched = 0;
+	/* A pause does not stop the blocks that are under way. */
+	fetch->sink.requested_max = passable > 0 ? passable : 1;
 	if (r < 0 && !pauses) {
 		archive_save_explain(fetch->save, &obstacle);
 		fetch->is_given_up = true;

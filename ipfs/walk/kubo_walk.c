@@ -120,6 +120,14 @@ static void give_up(struct step *step, int status, const struct err *e)
 
 static void advance(struct walk_call *call);
 
+/* Returns whether the sink lets the walk request more, after @bytes that are not counted yet. */
+static bool sink_has_room(const struct walk_call *call, uint64_t bytes)
+{
+	const struct kubo_walk_sink *sink = call->opt.sink;
+
+	return !sink || sink->requested_max == 0 || sink->requested + bytes < sink->requested_max;
+}
+
 /* Takes the step of a request that has ended. Returns false if the walk has failed. */
 static bool end_request(struct step *step)
 {
@@ -131,6 +139,8 @@ static bool end_request(struct step *step)
 		call->n_remote--;
 		call->group.call.kubo->n_remote_requests--;
 		window_remove(&call->window, step->block->size);
+		if (call->opt.sink)
+			call->opt.sink->requested -= window_disk_bytes(step->block->size);
 	} else {
 		call->n_local--;
 	}
@@ -155,6 +165,8 @@ static void note_request(struct step *step, int r)
 		call->n_remote++;
 		call->group.call.kubo->n_remote_requests++;
 		window_add(&call->window, step->block->size);
+		if (call->opt.sink)
+			call->opt.sink->requested += window_disk_bytes(step->block->size);
 	} else {
 		call->n_local++;
 	}
@@ -440,7 +452,7 @@ static bool request_batch(struct walk_call *call)
 	list_each_entry (const struct step, step, &call->queued[SOURCE_REMOTE], link) {
 		if (n == BATCH_MAX || step->n_requests > 0 || is_hole(step) ||
 		    window_block_bytes(step->block->size) > BATCHED_BYTES_MAX ||
-		    bytes >= window_room(&call->window))
+		    bytes >= window_room(&call->window) || !sink_has_room(call, bytes))
 			break;
 		bytes += window_block_bytes(step->block->size);
 		blocks[n++] = (struct unixfs_entry){ .cid = step->block->bytes,
@@ -470,7 +482,7 @@ static void start_requests(struct walk_call *call)
 		request_block(step, true, kubo->cfg.ipfs_request_timeout_ms);
 	while ((step = first_queued(call, SOURCE_REMOTE)) &&
 	       (call->n_remote == 0 ||
-		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX &&
+		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX && sink_has_room(call, 0) &&
 		 (!window_is_full(&call->window) || kubo_walk_is_searching(call)))))
 		if (!request_batch(call))
 			request_remote(step);

@@ -62,6 +62,10 @@ struct kubo_walk_sink {
 	/* The walks put here why a block was bad, unless it was missing or damaged. The code is
 	 * -EFBIG if it exceeds KUBO_BLOCK_MAX. */
 	struct err refusal;
+	/* The walks count in @requested the bytes that they expect from other nodes. Unless
+	 * @requested_max is 0, a walk that is waiting for a block asks for no more beyond that sum.
+	 * The owner may change the limit at any time. */
+	uint64_t requested, requested_max;
 };
 
 /* How a fetch or a check uses the memory of verified subtrees. The times are Unix times. */

@@ -2,6 +2,7 @@
 
 #define BLOCK_BYTES_MIN ((uint64_t)4 << 10)
 #define BLOCK_BYTES_USUAL ((uint64_t)256 << 10)
+#define BLOCK_BYTES_MAX ((uint64_t)2 << 20) /* Nodes send no larger block. */
 #define TIMEOUT_MIN_MS 5000
 #define RETRY_MIN_MS 500
 #define TIMEOUT_FACTOR 4 /* A request may take this many times as long as the recent ones. */
@@ -17,6 +18,13 @@ uint64_t window_block_bytes(uint64_t size)
 	if (size == 0 || size > BLOCK_BYTES_USUAL)
 		return BLOCK_BYTES_USUAL;
 	return size < BLOCK_BYTES_MIN ? BLOCK_BYTES_MIN : size;
+}
+
+uint64_t window_disk_bytes(uint64_t size)
+{
+	if (size <= BLOCK_BYTES_USUAL)
+		return window_block_bytes(size);
+	return size < BLOCK_BYTES_MAX ? size : BLOCK_BYTES_MAX;
 }
 
 bool window_is_full(const struct window *window)

@@ -29,6 +29,10 @@ void window_init(struct window *window);
 /* Returns how many bytes a block is assumed to have. */
 uint64_t window_block_bytes(uint64_t size);
 
+/* Returns how many bytes a block may take on the disk. Unlike window_block_bytes, it assumes that a
+ * large link leads to a large block. */
+uint64_t window_disk_bytes(uint64_t size);
+
 /* Returns whether the next request has to wait. */
 bool window_is_full(const struct window *window);
 

@@ -66,6 +66,17 @@ has_free() {
 	[ "$(free_mib)" -ge "$1" ]
 }
 
+# delay_collection: keeps Kubo from collecting garbage until its disk has been nearly full for a second. A collection
+# waits for the end of an upload.
+delay_collection() {
+	exec 3>&-
+	{
+		head -c 300000 /dev/zero
+		wait_for 30 fails has_free 14 >&2
+		stays 1 has_free 5
+	} | ipfs_on 2 add -Q --chunker=size-1024
+}
+
 # while_free MIB CMD...: runs CMD, and fails if the disk has less free space at some moment.
 while_free() {
 	local pid least=$1
@@ -251,7 +262,7 @@ announces_its_disk() {
 }
 
 @test "a save passes more than its disk holds through Kubo, stops before it fills that disk, and ends no version" {
-	local cid elsewhere
+	local cid elsewhere delay
 	start_crdt
 	video notes 1
 	echo later >"$F1/notes/text"
@@ -262,7 +273,10 @@ announces_its_disk() {
 	wait_for 60 status_is "$cid" pinned "$(mnt 1)"
 	cids <"$(mnt 2)/state/export" >"$BATS_TEST_TMPDIR/before"
 	elsewhere=$(archive_folder)
-	while_free 1 archive_do save "$elsewhere" "$(mnt 2)"
+	delay_collection >/dev/null &
+	delay=$!
+	while_free 5 archive_do save "$elsewhere" "$(mnt 2)"
+	wait "$delay"
 	archive_do check "$elsewhere" "$(mnt 2)"
 
 	echo 1 >"$(mnt 2)/ipfs/gc"

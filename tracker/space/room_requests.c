@@ -89,6 +89,21 @@ static const char *shortage_of(const struct room *room)
 	return room->is_inode_bound ? DISK_LACKS_INODES : "is nearly full";
 }
 
+/* Returns the bytes that content which nothing pins must leave free on the disk. */
+static uint64_t passing_floor(const struct room *room)
+{
+	return (room_floor(room) + room_reserve(room)) / 2;
+}
+
+uint64_t tracker_room_passable(struct tracker *tracker)
+{
+	struct room room;
+
+	if (!tracker_room_measure(tracker, &room))
+		return UINT64_MAX;
+	return room.disk_free > passing_floor(&room) ? room.disk_free - passing_floor(&room) : 0;
+}
+
 int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 {
 	struct room room;
@@ -102,7 +117,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 		return 0;
 	note_request(&tracker->space);
 	/* Pins that lack room get it from a collection, which new garbage must not outrun. */
-	if (room.disk_free >= (room_floor(&room) + room_reserve(&room)) / 2 &&
+	if (room.disk_free >= passing_floor(&room) &&
 	    !(room.guarded && room_for_pins(&room) <= 0 && tracker_is_collecting(tracker)))
 		return 0;
 	/* The usual pause between two collections could be longer than the caller waits. */

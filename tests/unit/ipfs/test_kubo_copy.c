@@ -119,6 +119,21 @@ TEST_WITH(a_copy_gets_the_blocks_behind_many_lost_ones_without_waiting_for_each,
 	assert_int_equal(0, kubo_damage_counts().missing);
 }
 
+TEST_WITH(a_copy_has_no_more_bytes_under_way_than_its_sink_allows, setup_rpc, teardown)
+{
+	static struct node *parts[FILES];
+	struct kubo_walk_options opt;
+
+	for (unsigned i = 0; i < FILES; i++)
+		parts[i] = tree_large_leaf(i, 256 << 10);
+	opt = copy_of(tree_file(parts, FILES));
+	opt.sink->requested_max = 1 << 20;
+	assert_int_equal(0, walk_with(opt).status);
+	assert_int_equal(1 + FILES, n_received);
+	assert_int_equal(4, requests_fake.most_running);
+	assert_int_equal(0, opt.sink->requested);
+}
+
 TEST_WITH(a_copy_passes_no_damaged_block_on, setup_foreign, teardown)
 {
 	struct node *root = stored(sample());
