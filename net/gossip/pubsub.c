@@ -173,6 +173,13 @@ static bool on_send(void *arg, const struct peerid *to, const uint8_t *frame, si
 	return stream_write(peer->out, pubsub->frame.data, pubsub->frame.len) == 0;
 }
 
+static bool relay_of(void *arg, const struct peerid *peer, struct peerid *ret)
+{
+	const struct pubsub *pubsub = arg;
+
+	return host_relay_of(pubsub->host, peer, ret);
+}
+
 /* ---- incoming streams ---- */
 
 static bool is_ignored(const struct pubsub *pubsub, const struct peerid *id)
@@ -301,6 +308,7 @@ int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *c
 					.arg = pubsub };
 	list_init(&pubsub->inbox.streams);
 	ours.send = on_send;
+	ours.relay_of = relay_of;
 	ours.arg = pubsub;
 	r = gossip_new(&ours, uv_now(loop), &pubsub->gossip);
 	if (r == 0)

@@ -274,6 +274,11 @@ void host_unwatch(struct host *h, struct host_watch *w)
 	list_del(&w->item);
 }
 
+bool host_relay_of(const struct host *host, const struct peerid *peer, struct peerid *ret)
+{
+	return false;
+}
+
 bool host_speaks(const struct host *h, const struct peerid *peer, const char *protocol)
 {
 	size_t n = strlen(protocol);

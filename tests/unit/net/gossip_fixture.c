@@ -25,6 +25,23 @@ static bool on_send(void *arg, const struct peerid *to, const uint8_t *frame, si
 	return true;
 }
 
+static bool relay_of(void *arg, const struct peerid *peer, struct peerid *ret)
+{
+	const struct router *r = arg;
+	const unsigned relay = r->relay_of[fixture_number(peer)];
+
+	if (relay > 0)
+		*ret = fixture_identity(relay)->id;
+	return relay > 0;
+}
+
+static bool are_all_neighbours(void *arg)
+{
+	const struct router *r = arg;
+
+	return !r->lacks_neighbour;
+}
+
 static enum gossip_verdict on_validate(void *arg, const struct peerid *author, const uint8_t *p,
 				       size_t n)
 {
@@ -53,6 +70,7 @@ void router_start(struct router *r, unsigned d_factor)
 	r->cfg.history_length = 6;
 	r->cfg.history_gossip = 2;
 	r->cfg.send = on_send;
+	r->cfg.relay_of = relay_of;
 	r->cfg.arg = r;
 	assert_int_equal(0, gossip_new(&r->cfg, r->now, &r->g));
 }
@@ -71,6 +89,8 @@ void router_subscribe(struct router *r, const char *topic)
 
 	if (strcmp(topic, HEADS) == 0)
 		t.validate = on_validate;
+	else
+		t.are_all_neighbours = are_all_neighbours;
 	assert_int_equal(0, gossip_subscribe(r->g, &t));
 }
 

@@ -22,7 +22,9 @@ struct router {
 	bool full;       /* all queues are full */
 	unsigned reject; /* the validator of HEADS rejects this author; 0: none */
 	size_t n_sent, n_delivered;
-	bool quiet; /* count frames without recording them */
+	bool quiet;                       /* count frames without recording them */
+	unsigned relay_of[FIXTURE_PEERS]; /* the relay of the circuit to each peer; 0: direct */
+	bool lacks_neighbour;             /* a peer that needs METRICS is not connected */
 };
 
 /* Starts without subscriptions. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/gossip/gossip_internal.h"
 #include "tests/lib/pieces.h"
 #include "tests/unit/net/gossip_text.h"
 
@@ -42,8 +43,9 @@ struct net {
 	uint32_t seed;
 	unsigned n;
 	struct node nodes[NODES_MAX];
-	unsigned link[NODES_MAX][NODES_MAX]; /* number of changes; odd: disconnected */
-	bool fresh[NODES_MAX][NODES_MAX];    /* nothing was sent on the stream yet */
+	unsigned link[NODES_MAX][NODES_MAX];  /* number of changes; odd: disconnected */
+	bool fresh[NODES_MAX][NODES_MAX];     /* nothing was sent on the stream yet */
+	unsigned relay[NODES_MAX][NODES_MAX]; /* 1 + the relay of a circuit; 0: a direct link */
 	struct flight *flights;
 	unsigned lost_percent, refused_percent;
 	size_t published; /* frames that contain messages */
@@ -128,6 +130,31 @@ static void on_message(void *arg, const struct peerid *author, const struct peer
 	assert_int_equal(1, ++node->got[message]);
 }
 
+static bool is_linked(unsigned a, unsigned b)
+{
+	return net.link[a][b] % 2 == 0;
+}
+
+static bool relay_of(void *arg, const struct peerid *peer, struct peerid *ret)
+{
+	const struct node *node = arg;
+	const unsigned relay = net.relay[node->number][fixture_number(peer)];
+
+	if (relay > 0)
+		*ret = fixture_identity(relay - 1)->id;
+	return relay > 0;
+}
+
+static bool are_all_neighbours(void *arg)
+{
+	const struct node *node = arg;
+
+	for (unsigned i = 0; i < net.n; i++)
+		if (!is_linked(node->number, i))
+			return false;
+	return true;
+}
+
 static void connect(unsigned a, unsigned b)
 {
 	net.link[a][b]++;
@@ -163,9 +190,13 @@ static void start_node(unsigned number, unsigned d_factor)
 		.history_length = 6,
 		.history_gossip = 2,
 		.send = on_send,
+		.relay_of = relay_of,
 		.arg = node,
 	};
-	struct gossip_topic metrics = { .name = METRICS, .message = on_message, .arg = node };
+	struct gossip_topic metrics = { .name = METRICS,
+					.message = on_message,
+					.are_all_neighbours = are_all_neighbours,
+					.arg = node };
 	struct gossip_topic heads = { .name = HEADS, .message = on_message, .arg = node };
 
 	*node = (struct node){ .net = &net, .number = number };
@@ -337,6 +368,69 @@ TEST(the_mesh_is_no_flood)
 	/* A full mesh has 7 x 8 directions; a message is not returned to its sender. */
 	assert_in_range(net.published - before, 7, 7 * 8);
 	stop();
+}
+
+/* ---- circuits ---- */
+
+/* Makes the first @servers nodes reachable, and puts the others into @homes networks. Nodes in
+ * different homes have a circuit through one of the servers, or no link in @apart_percent. */
+static void start_household(uint32_t seed, unsigned nodes, unsigned servers, unsigned homes,
+			    unsigned apart_percent)
+{
+	unsigned home[NODES_MAX];
+
+	start(seed, nodes, 4);
+	for (unsigned a = servers; a < nodes; a++) {
+		home[a] = homes < nodes ? roll(homes) : a;
+		for (unsigned b = servers; b < a; b++)
+			if (home[a] != home[b] && roll(100) < apart_percent)
+				disconnect(a, b);
+			else if (home[a] != home[b])
+				net.relay[a][b] = net.relay[b][a] = 1 + roll(servers);
+	}
+	run_until(net.now + 3 * HEARTBEAT_MS);
+	/* Real peers send their latest metrics to each new neighbour, which sets this flag. */
+	for (unsigned a = 0; a < nodes; a++)
+		for (unsigned b = 0; b < nodes; b++)
+			if (a != b && is_linked(a, b))
+				gossip_peer_find(net.nodes[a].g, &fixture_identity(b)->id)->direct =
+				    true;
+}
+
+/* Publishes a metric, and expects it at each neighbour of its author within two hops. */
+static void publish_metric(uint32_t seed, unsigned message)
+{
+	const unsigned author = message % net.n;
+
+	assert_int_equal(0, gossip_publish_latest(net.nodes[author].g, METRICS, "ping",
+						  net.now + 30000, &message, sizeof(message),
+						  net.now, NULL));
+	run_until(net.now + 2 * DELAY_MAX_MS);
+	for (unsigned i = 0; i < net.n; i++)
+		if (i != author && is_linked(author, i) && net.nodes[i].got[message] == 0)
+			fail_msg("seed %u: the metric %u of node %u has not reached node %u", seed,
+				 message, author, i);
+}
+
+TEST(a_metric_reaches_all_neighbours_at_once_whatever_circuits_connect_them)
+{
+	for (uint32_t seed = 1; seed <= unit_rounds(60); seed++) {
+		start_household(seed, 3 + seed % 9, 1 + seed % 5 / 4, 2 + seed % 7, seed % 2 * 20);
+		for (unsigned message = 0; message < MESSAGES; message++)
+			publish_metric(seed, message);
+		stop();
+	}
+}
+
+TEST(behind_one_relay_each_peer_is_sent_a_metric_once)
+{
+	for (unsigned nodes = 3; nodes <= GOSSIP_FEW + 1; nodes++) {
+		start_household(1, nodes, 1, nodes, 0);
+		for (unsigned message = 0; message < nodes; message++)
+			publish_metric(1, message);
+		assert_int_equal(nodes * (nodes - 1), net.published);
+		stop();
+	}
 }
 
 /* ---- greetings ---- */
