@@ -13,6 +13,8 @@
 #define LOG_AREA "informer"
 #include "util/log.h"
 
+#define TAG_PREFIX "tag:"
+
 /* Metrics with a schedule of their own. */
 enum informer_topic {
 	PING,
@@ -28,6 +30,8 @@ struct schedule {
 	enum informer_topic topic;
 	uv_timer_t timer;
 	bool failing;
+	/* The Unix time of the last publication if its metrics were lasting, and otherwise 0. */
+	int64_t lasting_since_ns;
 };
 
 struct informer {
@@ -37,6 +41,8 @@ struct informer {
 	struct informer_source source;
 	struct schedule schedules[TOPICS_NR];
 	int32_t triggers;
+	bool allows_lasting;
+	uint64_t queued; /* the value of the last metric "pinqueue" */
 
 	bool closing;
 	size_t open; /* open timers */
@@ -124,7 +130,7 @@ static int publish_disk(struct informer *informer, int64_t ttl_ms)
 static int publish_tag(struct informer *informer, const struct conf_pair *tag, int64_t ttl_ms)
 {
 	char name[METRIC_NAME_MAX + 1];
-	int n = snprintf(name, sizeof(name), "tag:%s", tag->key);
+	int n = snprintf(name, sizeof(name), TAG_PREFIX "%s", tag->key);
 
 	if (n > METRIC_NAME_MAX)
 		return -EFBIG;
@@ -149,12 +155,18 @@ static int publish_tags(struct informer *informer, int64_t ttl_ms)
 	return r;
 }
 
+static uint64_t count_queued(const struct informer *informer)
+{
+	return informer->source.count(informer->source.arg, STATUS_PIN_QUEUED);
+}
+
 static int publish_pinqueue(struct informer *informer, int64_t ttl_ms)
 {
-	int64_t queued = (int64_t)informer->source.count(informer->source.arg, STATUS_PIN_QUEUED);
+	int64_t queued = (int64_t)count_queued(informer);
 	int32_t bucket = informer->icfg->pinqueue_bucket_size;
 
-	return publish_number(informer, "pinqueue", (uint64_t)queued,
+	informer->queued = (uint64_t)queued;
+	return publish_number(informer, "pinqueue", informer->queued,
 			      bucket > 0 ? -queued / bucket : -queued, ttl_ms);
 }
 
@@ -189,6 +201,43 @@ static int64_t ttl_ms(const struct informer *informer, enum informer_topic topic
 			     : *(const int64_t *)(const void *)(config + topics[topic].ttl);
 }
 
+static bool may_last(const struct informer *informer, enum informer_topic topic)
+{
+	const char *peerset_metric = informer->source.peerset_metric;
+
+	if (!informer->allows_lasting || ttl_ms(informer, topic) != INFORMER_DEFAULT_TTL_MS)
+		return false;
+	if (topic == TAGS)
+		return strncmp(peerset_metric, TAG_PREFIX, strlen(TAG_PREFIX)) != 0;
+	return topic == PINQUEUE && strcmp(peerset_metric, topics[PINQUEUE].name) != 0;
+}
+
+/* Returns whether the last publication of @schedule was lasting, and need not be repeated yet. The
+ * age is taken from the clock by which metrics expire, which also runs while the machine sleeps. */
+static bool still_lasts(const struct schedule *schedule)
+{
+	const struct informer *informer = schedule->informer;
+	const int64_t age_ms = (clock_now_ns() - schedule->lasting_since_ns) / NS_PER_MS;
+	const int64_t half_period_ms = INFORMER_DEFAULT_TTL_MS / 4; /* The timer may be early. */
+
+	return schedule->lasting_since_ns > 0 && age_ms >= 0 &&
+	       age_ms < INFORMER_REPEAT_MS - half_period_ms &&
+	       (schedule->topic != PINQUEUE || count_queued(informer) == informer->queued);
+}
+
+static int publish_if_due(struct schedule *schedule, int64_t ttl_ms)
+{
+	const bool lasts = may_last(schedule->informer, schedule->topic);
+	int r;
+
+	if (lasts && still_lasts(schedule))
+		return 0;
+	r = topics[schedule->topic].publish(schedule->informer,
+					    lasts ? ttl_ms + 2 * INFORMER_REPEAT_MS : ttl_ms);
+	schedule->lasting_since_ns = lasts && r == 0 ? clock_now_ns() : 0;
+	return r;
+}
+
 static void on_timer(uv_timer_t *timer);
 
 static void publish_topic(struct schedule *schedule)
@@ -199,7 +248,7 @@ static void publish_topic(struct schedule *schedule)
 
 	if (ttl <= 0)
 		return;
-	r = topics[schedule->topic].publish(informer, ttl);
+	r = publish_if_due(schedule, ttl);
 	if (r < 0 && !schedule->failing)
 		log_warn("could not publish the %s metric: %s; retrying",
 			 topics[schedule->topic].name, strerror(-r));
@@ -232,6 +281,14 @@ void informer_publish_ping(struct informer *informer)
 {
 	if (!informer->closing)
 		publish_topic(&informer->schedules[PING]);
+}
+
+void informer_set_lasting(struct informer *informer, bool is_allowed)
+{
+	informer->allows_lasting = is_allowed;
+	for (size_t i = 0; i < TOPICS_NR && !is_allowed && !informer->closing; i++)
+		if (informer->schedules[i].lasting_since_ns > 0)
+			publish_topic(&informer->schedules[i]);
 }
 
 void informer_trigger(struct informer *informer, int32_t interval)

@@ -11,6 +11,11 @@
  * - The number of pins: also twice per metric_ttl, but only if service.json has a section for that
  *   metric.
  *
+ * Tags and the queue length say nothing about health, and rarely change. While informer_set_lasting
+ * allows it, they are *lasting*: an unchanged value is repeated only every INFORMER_REPEAT_MS, and
+ * is valid for twice that time plus its metric_ttl. That never applies with another metric_ttl than
+ * the default, or to the kind of metric that defines the peerset.
+ *
  * A failed publication is retried after half of the usual interval. Unknown values are not
  * published.
  *
@@ -24,6 +29,12 @@
 #include "cluster/context/cluster_config.h"
 #include "types/metric.h"
 #include "types/status.h"
+
+/* The interval at which an unchanged lasting metric is repeated. */
+#define INFORMER_REPEAT_MS (5 * 60 * 1000)
+/* The default metric_ttl of tags and of the queue length. Generated configurations spell it out, so
+ * only another value shows that a user has chosen it. */
+#define INFORMER_DEFAULT_TTL_MS 30000
 
 struct informer;
 struct pace;
@@ -49,6 +60,8 @@ struct informer_source {
 	int (*publish)(void *arg, const struct metric *metric);
 	void *arg;
 	const struct pace *pace; /* It aligns the timers of a resting peer, and may be NULL. */
+	/* The name of the metric whose expiry takes a peer out of the cluster. It is borrowed. */
+	const char *peerset_metric;
 };
 
 /* Creates an informer, which publishes nothing before informer_start. @cfg and @icfg must outlive
@@ -66,6 +79,10 @@ void informer_publish_disk(struct informer *informer);
 
 /* Publishes the ping at once, without waiting for its timer. */
 void informer_publish_ping(struct informer *informer);
+
+/* Allows or forbids lasting metrics, which are forbidden at first. Forbidding them replaces the
+ * published ones at once by metrics with the configured lifetime. */
+void informer_set_lasting(struct informer *informer, bool is_allowed);
 
 /* Counts one event in Kubo: the start or end of a pin, a garbage collection or a transfer of
  * blocks. Such events make the metrics stale, so every @interval-th event publishes all metrics

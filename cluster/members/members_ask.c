@@ -127,9 +127,8 @@ void members_ask_entry(struct members *members, struct entry *entry)
  * created its components (nil pointer in gorpc, from consensus/crdt Peers()). */
 void members_ask_first(struct members *members, struct entry *entry)
 {
-	bool ours = strncmp(entry->agent, OWN_AGENT, strlen(OWN_AGENT)) == 0;
-
-	entry->first_ask = members_now_ms(members) + (ours ? 0 : MEMBERS_FIRST_ASK_MS);
+	entry->first_ask =
+	    members_now_ms(members) + (members_runs_pinfs(entry) ? 0 : MEMBERS_FIRST_ASK_MS);
 	entry->next_ask = entry->first_ask;
 	members_ask_entry(members, entry);
 }

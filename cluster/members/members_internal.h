@@ -7,6 +7,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <string.h>
 
 #include "cluster/members/informer.h"
 #include "cluster/members/members.h"
@@ -89,6 +90,12 @@ static inline struct entry *members_entry(const struct members *members, const s
 			return entry;
 	}
 	return NULL;
+}
+
+/* Returns whether the peer of @entry ran pinfs when it last connected. */
+static inline bool members_runs_pinfs(const struct entry *entry)
+{
+	return strncmp(entry->agent, OWN_AGENT, strlen(OWN_AGENT)) == 0;
 }
 
 /* ---- members_ask.c ---- */

@@ -127,6 +127,9 @@ The prefix of the variables is *CLUSTER*.
 *monitor_ping_interval* = "15s"; above 0
 	Peers show that they are alive by the metric *ping*, which is valid for
 	twice this time. A peer that was connected counts as alive for as long.
+	Pings and the metric of *informer.disk* make most of the traffic of an idle
+	peer. A longer interval and a longer *metric_ttl* on all peers reduce it,
+	but a dead peer or Kubo is then noticed later.
 
 *pin_only_on_trusted_peers*, *pin_only_on_untrusted_peers* = false; not both
 	In crdt mode, these restrict which peers get pins with replication factors.
@@ -305,7 +308,8 @@ This section describes the connection to Kubo. The prefix is
 *informer_trigger_interval* = 0; from 0 up
 	The peer publishes the *informer* metrics twice per *metric_ttl*, and also
 	after this many events, unless the value is 0. Events are pins that start or
-	finish, garbage collections, and streams of blocks from other peers.
+	finish, garbage collections, and streams of blocks from other peers. OTHER
+	SECTIONS names an exception for unchanged values.
 
 # SECTION fuse
 
@@ -413,6 +417,15 @@ The prefix is *CLUSTER\_LMDB*.
 In these sections, only the keys named here have an effect. An *informer*
 publishes metrics about this peer. An *informer* or *api* runs only if its
 section exists.
+
+A metric is valid for its *metric_ttl*, and is published twice in that time.
+There is one exception, while all live peers run *pinfs* and are connected to
+this one: with the default *metric_ttl*, unchanged tags and an unchanged
+*pinqueue* are repeated only every 5 minutes, and are valid for 10.5 minutes.
+So the tags of a dead peer, and a tag that was removed, stay listed for that
+long, and their alerts come as late. A dead peer still gets no pins, since its
+*ping* expires. Any other *metric_ttl* holds exactly, and so does that of the
+informer that publishes the *peerset_metric*.
 
 *informer.disk*
 	The keys are *metric_ttl* = "30s" and *metric_type* = "freespace", which can

@@ -314,7 +314,7 @@ static void on_gone(void *arg, const struct peerid *id)
 
 int fix_setup(void **state)
 {
-	static char name[] = "us", metric[] = "freespace";
+	static char name[] = "us", metric[] = "freespace", ping[] = "ping";
 	struct fix *f = calloc(1, sizeof(*f));
 	struct members_options opt = { 0 };
 
@@ -326,6 +326,7 @@ int fix_setup(void **state)
 	store_fix_setup(&f->s);
 	f->config.peername = name;
 	f->config.monitor_ping_interval_ms = 15000;
+	f->crdt.peerset_metric = ping;
 	f->monitor_config.check_interval_ms = 15000;
 	f->informer = (struct informer_config){ .disk_metric = metric,
 						.disk_ttl_ms = 30000,

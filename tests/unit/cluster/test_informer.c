@@ -28,6 +28,7 @@ struct fix {
 	struct informer_config icfg;
 	struct conf_pair tags[2];
 	char disk_metric[16];
+	const char *peerset_metric;
 	struct peerid self;
 	struct informer *i;
 	int64_t started_ms;
@@ -103,6 +104,7 @@ static int setup(void **state)
 	f->icfg.disk_metric = strcpy(f->disk_metric, "freespace");
 	f->self = (struct peerid){ .len = 2, .bytes = { 0, 0 } };
 	f->ping = "{}";
+	f->peerset_metric = "ping";
 	assert_int_equal(0, uv_loop_init(&f->loop));
 	*state = f;
 	return 0;
@@ -115,6 +117,7 @@ static void start(struct fix *f)
 					  .count = count,
 					  .ping = ping,
 					  .publish = publish,
+					  .peerset_metric = f->peerset_metric,
 					  .arg = f };
 
 	f->started_ms = now_ms;
@@ -414,6 +417,107 @@ TEST_WITH(times_beyond_what_a_clock_can_tell_are_cut, setup, teardown)
 	f->cfg.monitor_ping_interval_ms = INT64_MAX;
 	start(f);
 	assert_int_equal(INT64_MAX, f->last.expire_ns);
+}
+
+/* Starts with the default lifetimes, allows lasting metrics, and logs only the metric @name. */
+static void start_lasting(struct fix *f, const char *name)
+{
+	use_tags(f);
+	f->icfg.tags_ttl_ms = f->icfg.pinqueue_ttl_ms = f->icfg.disk_ttl_ms = 30000;
+	f->repo_known = true;
+	f->max = 5;
+	f->only = name;
+	start(f);
+	informer_set_lasting(f->i, true);
+}
+
+TEST_WITH(an_unchanged_lasting_metric_is_repeated_every_five_minutes, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "tag:region");
+	pass(f, 620);
+	assert_string_equal("0 tag:region=eu 15 tag:region=eu 315 tag:region=eu 615 tag:region=eu ",
+			    f->log);
+}
+
+TEST_WITH(a_changed_lasting_metric_is_published_on_its_usual_schedule, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "pinqueue");
+	pass(f, 50);
+	f->queued = 3;
+	pass(f, 40);
+	f->queued = 0;
+	informer_trigger(f->i, 1);
+	assert_string_equal("0 pinqueue=0 15 pinqueue=0 60 pinqueue=3 90 pinqueue=0 ", f->log);
+	assert_int_equal((now_ms + 630000) * NS_PER_MS, f->last.expire_ns);
+}
+
+TEST_WITH(free_space_never_lasts, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "freespace");
+	pass(f, 45);
+	assert_string_equal("0 freespace=5 15 freespace=5 30 freespace=5 45 freespace=5 ", f->log);
+}
+
+TEST_WITH(a_configured_lifetime_holds, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "pinqueue");
+	f->icfg.pinqueue_ttl_ms = 40000;
+	pass(f, 55);
+	assert_string_equal("0 pinqueue=0 15 pinqueue=0 35 pinqueue=0 55 pinqueue=0 ", f->log);
+	assert_int_equal((now_ms + 40000) * NS_PER_MS, f->last.expire_ns);
+}
+
+TEST_WITH(a_tag_that_defines_the_peerset_never_lasts, setup, teardown)
+{
+	struct fix *f = *state;
+
+	f->peerset_metric = "tag:region";
+	start_lasting(f, "tag:region");
+	pass(f, 30);
+	assert_string_equal("0 tag:region=eu 15 tag:region=eu 30 tag:region=eu ", f->log);
+}
+
+TEST_WITH(a_queue_length_that_defines_the_peerset_never_lasts, setup, teardown)
+{
+	struct fix *f = *state;
+
+	f->peerset_metric = "pinqueue";
+	start_lasting(f, "pinqueue");
+	pass(f, 30);
+	assert_string_equal("0 pinqueue=0 15 pinqueue=0 30 pinqueue=0 ", f->log);
+}
+
+TEST_WITH(forbidding_lasting_metrics_replaces_them_at_once, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "pinqueue");
+	pass(f, 50);
+	informer_set_lasting(f->i, false);
+	assert_int_equal((now_ms + 30000) * NS_PER_MS, f->last.expire_ns);
+	informer_set_lasting(f->i, false);
+	pass(f, 15);
+	assert_string_equal("0 pinqueue=0 15 pinqueue=0 50 pinqueue=0 65 pinqueue=0 ", f->log);
+}
+
+TEST_WITH(a_lasting_metric_that_has_failed_is_retried_soon, setup, teardown)
+{
+	struct fix *f = *state;
+
+	start_lasting(f, "pinqueue");
+	f->publish = -ENOMEM;
+	pass(f, 15);
+	f->publish = 0;
+	pass(f, 60);
+	assert_string_equal("0 pinqueue=0 15 pinqueue=0 22.50 pinqueue=0 ", f->log);
 }
 
 TEST_WITH(after_closing_nothing_is_told, setup, teardown)

@@ -45,6 +45,11 @@ static struct member member(struct fix *f, unsigned i)
 	return m;
 }
 
+static void copy_metric(void *arg, const struct metric *metric)
+{
+	*(struct metric *)arg = *metric;
+}
+
 /* ---- tests ---- */
 
 TEST_WITH(a_peer_is_a_member_while_it_is_alive_or_connected, fix_setup, fix_teardown)
@@ -165,6 +170,35 @@ TEST_WITH(a_peer_that_arrives_makes_us_publish_nothing_to_the_others, fix_setup,
 	fix_up(1);
 	fix_up(2);
 	assert_int_equal(before, fix_net.published);
+}
+
+/* Publishes the metrics that are due, and returns the seconds for which our queue length is valid.
+ */
+static int64_t pinqueue_lifetime_s(struct fix *f)
+{
+	const struct peerid self = fix_peer(FIX_SELF);
+	struct metric metric;
+
+	fix_tick(1);
+	members_kubo_worked(f->m, 1);
+	assert_true(monitor_find(members_monitor(f->m), "pinqueue", &self, copy_metric, &metric));
+	return (metric.expire_ns - metric.received_ns) / NS_PER_S;
+}
+
+TEST_WITH(metrics_last_only_while_all_members_are_connected_pinfs_peers, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	assert_int_equal(30, pinqueue_lifetime_s(f));
+	fix_up(1);
+	assert_int_equal(630, pinqueue_lifetime_s(f));
+	fix_ping(2, 30);
+	assert_int_equal(30, pinqueue_lifetime_s(f));
+	fix_up(2);
+	assert_int_equal(630, pinqueue_lifetime_s(f));
+	fix_net.agent = "ipfs-cluster/1.1.6";
+	fix_up(3);
+	assert_int_equal(30, pinqueue_lifetime_s(f));
 }
 
 TEST_WITH(a_peer_of_the_reference_has_time_to_start_before_it_is_asked, fix_setup, fix_teardown)
