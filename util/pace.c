@@ -31,10 +31,15 @@ static uint64_t until_multiple(uint64_t ms, uint64_t period_ms)
 	return period_ms - ms % period_ms;
 }
 
+bool pace_is_resting(const struct pace *pace)
+{
+	return pace && atomic_load(&pace->state) == PACE_RESTING;
+}
+
 uint64_t pace_delay_ms(const struct pace *pace, uint64_t period_ms)
 {
 	assert(period_ms > 0);
-	if (!pace || atomic_load(&pace->state) != PACE_RESTING)
+	if (!pace_is_resting(pace))
 		return period_ms;
 	return until_multiple(now_ms(pace), period_ms);
 }

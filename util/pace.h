@@ -60,6 +60,9 @@ void pace_timer_stop(struct pace_timer *timer);
 /* Ends or postpones the rest. Any thread may call it, and it is cheap enough for each request. */
 void pace_note_work(struct pace *pace);
 
+/* Returns whether the peer rests. */
+bool pace_is_resting(const struct pace *pace);
+
 /* Returns the delay for another timer with the period @period_ms, which must not be 0. During the
  * rest, the timer fires at the next multiple of its period, and so often together with others. */
 uint64_t pace_delay_ms(const struct pace *pace, uint64_t period_ms);

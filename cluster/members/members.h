@@ -35,6 +35,11 @@
 #define MEMBERS_MAX 512
 /* Interval between two ID requests to one member. */
 #define MEMBERS_ASK_MS 30000
+/* While this peer rests, it asks a healthy pinfs peer so much later. */
+#define MEMBERS_ASK_REST_MS (5 * 60 * 1000)
+/* The time in which other members are expected to notice too that a peer has come up or gone down.
+ * An ID document that was requested earlier may list the former members. */
+#define MEMBERS_SPREAD_MS 5000
 /* On average, this peer sends at most one ID request in this time. In a large cluster, each member
  * is therefore asked less often than MEMBERS_ASK_MS says. Each answer lists all members, so without
  * this limit the traffic would grow with the square of their number. */

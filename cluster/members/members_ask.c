@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/members/link_report.h"
 #include "cluster/members/members_internal.h"
 #include "types/reach.h"
 #include "util/backoff.h"
@@ -97,13 +98,20 @@ static void on_id_done(void *arg, const struct gorpc_result *result)
 	pthread_mutex_unlock(&entry->members->lock);
 }
 
+/* ---- requests ---- */
+
+static bool are_requests_paced(const struct members *members)
+{
+	return members->n * MEMBERS_ASK_PACE_MS > MEMBERS_ASK_MS;
+}
+
 /* Among many members the interval varies by up to a quarter, which spreads the requests. */
 static uint64_t ask_again_ms(const struct members *members)
 {
 	uint64_t ms = members->n * MEMBERS_ASK_PACE_MS;
 	uint16_t chance = 0;
 
-	if (ms <= MEMBERS_ASK_MS)
+	if (!are_requests_paced(members))
 		return MEMBERS_ASK_MS;
 	uv_random(NULL, NULL, &chance, sizeof(chance), 0, NULL);
 	return ms * 3 / 4 + ms / 2 * chance / UINT16_MAX;
@@ -118,6 +126,7 @@ void members_ask_entry(struct members *members, struct entry *entry)
 	entry->next_ask = members_now_ms(members) + ask_again_ms(members);
 	if (entry->request || !entry->connected)
 		return;
+	entry->last_ask = members_now_ms(members);
 	if (gorpc_call(members->opt.rpc, &entry->peer, "Cluster", "IDStream", true, NULL, 0,
 		       MEMBERS_ANSWER_MS, &handler, &entry->request) < 0)
 		entry->request = NULL;
@@ -131,6 +140,41 @@ void members_ask_first(struct members *members, struct entry *entry)
 	    members_now_ms(members) + (members_runs_pinfs(entry) ? 0 : MEMBERS_FIRST_ASK_MS);
 	entry->next_ask = entry->first_ask;
 	members_ask_entry(members, entry);
+}
+
+/* Returns whether the last ID document of @entry reports no fault, and the peer's pings would tell
+ * if its Kubo failed. Pings of Go peers and of early releases would not. */
+static bool is_healthy(const struct entry *entry)
+{
+	return entry->alive && entry->has_kubo && entry->pings_kubo_up && !entry->error[0];
+}
+
+bool members_is_ask_due(const struct members *members, const struct entry *entry)
+{
+	const uint64_t now = members_now_ms(members);
+	const uint64_t spread_at = members->changed_ms + MEMBERS_SPREAD_MS;
+
+	if (!pace_is_resting(members->opt.pace) || !is_healthy(entry))
+		return now >= entry->next_ask;
+	if (entry->last_ask >= spread_at)
+		return now >= entry->next_ask + MEMBERS_ASK_REST_MS;
+	/* The document may list the former members. A small cluster renews it as the rest begins.
+	 */
+	return now >= entry->next_ask || (now >= spread_at && !are_requests_paced(members));
+}
+
+void members_compare_ping(struct members *members, struct entry *entry, const struct metric *ping)
+{
+	json_t *value = json_loadb(ping->value, ping->value_len, 0, NULL);
+	const bool names_kubo = json_string_length(json_object_get(value, "ipfs_id")) > 0;
+	struct link_report report;
+
+	link_report_read(value, &report);
+	json_decref(value);
+	entry->pings_kubo_up = report.is_kubo_up;
+	/* After a start, the first ID is often sent before Kubo has answered. */
+	if (report.is_given ? report.is_kubo_up != entry->has_kubo : names_kubo && !entry->has_kubo)
+		entry->next_ask = members_now_ms(members);
 }
 
 /* ---- missing members ---- */

@@ -39,7 +39,9 @@ struct entry {
 	/* Only the loop's thread reads the remaining fields. */
 
 	bool has_kubo;                 /* the last ID document names a Kubo node */
+	bool pings_kubo_up;            /* the last ping says that the peer's Kubo answers */
 	struct gorpc_request *request; /* the running ID request, or NULL */
+	uint64_t last_ask;             /* when the last ID request was sent */
 	uint64_t next_ask;             /* when the next ID request is due */
 	uint64_t first_ask;            /* no ID request is sent before this time */
 };
@@ -53,6 +55,7 @@ struct members {
 	struct pace_timer tick;
 	uint64_t next_check;     /* when to check for expired metrics again */
 	uint64_t next_net_state; /* when to update @net again */
+	uint64_t changed_ms;     /* when a peer has last come up or gone down */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
 	/* If this peer starts while it is in maintenance (planned downtime, away.h), the downtime
@@ -108,6 +111,13 @@ void members_ask_entry(struct members *members, struct entry *entry);
 /* Requests the ID document of a peer that has just connected: at once if it runs pinfs, and
  * otherwise after MEMBERS_FIRST_ASK_MS. */
 void members_ask_first(struct members *members, struct entry *entry);
+
+/* Returns whether the next regular ID request to the peer of @entry is due. */
+bool members_is_ask_due(const struct members *members, const struct entry *entry);
+
+/* Notes what @ping says about the Kubo of the peer of @entry. If the last ID document disagrees,
+ * the next ID request becomes due. */
+void members_compare_ping(struct members *members, struct entry *entry, const struct metric *ping);
 
 /* Returns whether @entry is alive and trusted, but not connected. */
 bool members_is_missing(const struct entry *entry);

@@ -267,6 +267,7 @@ static struct consensus consensus = { &consensus_ops };
 
 uint64_t __wrap_uv_now(const uv_loop_t *loop);
 int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb cb, uint64_t timeout, uint64_t repeat);
+bool __wrap_pace_is_resting(const struct pace *pace);
 
 static uv_timer_t *tick_timer;
 static uv_timer_cb tick_cb;
@@ -284,6 +285,11 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb cb, uint64_t timeout, u
 		tick_cb = cb;
 	}
 	return 0;
+}
+
+bool __wrap_pace_is_resting(const struct pace *pace)
+{
+	return fix_net.is_resting;
 }
 
 /* ---- members ---- */
@@ -390,12 +396,12 @@ void fix_down(unsigned i)
 
 void fix_ping_by(unsigned author, unsigned i, int64_t seconds)
 {
-	static const char kubo[] = "{\"ipfs_id\":\"12D3KooW\"}";
+	const char *value = fix_net.ping ? fix_net.ping : "{\"ipfs_id\":\"12D3KooW\"}";
 	const struct peerid by = fix_peer(author), id = fix_peer(i);
 	const struct metric m = { .name = "ping",
 				  .name_len = 4,
-				  .value = kubo,
-				  .value_len = strlen(kubo),
+				  .value = value,
+				  .value_len = strlen(value),
 				  .peer = id,
 				  .expire_ns = fix_now_ns + seconds * NS_PER_S,
 				  .valid = true };

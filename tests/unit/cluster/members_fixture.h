@@ -1,6 +1,6 @@
 /*
- * Members with a simulated network, Kubo and clock. Link with --wrap=uv_now and
- * --wrap=uv_timer_start. Include after cmocka.h.
+ * Members with a simulated network, Kubo and clock. Link with --wrap=uv_now,
+ * --wrap=uv_timer_start and --wrap=pace_is_resting. Include after cmocka.h.
  */
 #pragma once
 
@@ -34,6 +34,8 @@ struct fix_net {
 	size_t listeners; /* peers that listen on the topic of heads */
 	struct multiaddr own;
 	const char *agent; /* agent version; NULL: that of a pinfs */
+	const char *ping;  /* the value of the pings of others; NULL: one that only names a Kubo */
+	bool is_resting;
 };
 
 struct fix {

@@ -333,6 +333,89 @@ TEST_WITH(a_member_whose_kubo_was_down_is_asked_when_its_ping_names_it, fix_setu
 	assert_int_equal(2, fix_net.n_requests);
 }
 
+/* Lets peer 1 send pings until it is asked for its ID, and returns after how many seconds. */
+static unsigned await_request(void)
+{
+	const size_t n = fix_net.n_requests;
+	unsigned seconds = 0;
+
+	for (; fix_net.n_requests == n && seconds < 1000; seconds++) {
+		fix_ping(1, 30);
+		fix_tick(1);
+	}
+	return seconds;
+}
+
+/* Does the same, and answers. */
+static unsigned answer_next_request(void)
+{
+	const unsigned seconds = await_request();
+
+	fix_answered(fix_net.n_requests - 1, 1);
+	return seconds;
+}
+
+/* Connects a healthy pinfs peer to a resting one, and answers the requests that this causes. */
+static void rest_beside_a_healthy_member(void)
+{
+	fix_net.ping = "{\"ipfs_id\":\"12D3KooW\",\"ipfs_up\":true}";
+	fix_net.is_resting = true;
+	fix_up(1);
+	fix_answered(0, 1);
+	assert_int_equal(5, answer_next_request());
+}
+
+TEST_WITH(a_resting_peer_asks_a_healthy_member_rarely_until_it_works, fix_setup, fix_teardown)
+{
+	rest_beside_a_healthy_member();
+	assert_int_equal(330, answer_next_request());
+	fix_ping(1, 200);
+	fix_tick(100);
+	fix_net.is_resting = false;
+	assert_int_equal(1, answer_next_request());
+	assert_int_equal(30, answer_next_request());
+}
+
+TEST_WITH(a_member_is_asked_at_once_when_its_kubo_fails_or_returns, fix_setup, fix_teardown)
+{
+	rest_beside_a_healthy_member();
+	fix_net.ping = "{\"ipfs_id\":\"12D3KooW\",\"ipfs_up\": false}";
+	fix_net.lacks_kubo = true;
+	assert_int_equal(1, answer_next_request());
+	assert_int_equal(30, answer_next_request());
+	fix_net.ping = "{\"ipfs_id\":\"12D3KooW\",\"ipfs_up\":true}";
+	fix_net.lacks_kubo = false;
+	assert_int_equal(1, answer_next_request());
+	assert_int_equal(330, answer_next_request());
+}
+
+TEST_WITH(a_resting_peer_keeps_asking_a_member_whose_pings_do_not_report_on_kubo, fix_setup,
+	  fix_teardown)
+{
+	rest_beside_a_healthy_member();
+	fix_net.ping = NULL;
+	assert_int_equal(30, answer_next_request());
+}
+
+TEST_WITH(a_resting_peer_repeats_a_failed_request_as_usual, fix_setup, fix_teardown)
+{
+	rest_beside_a_healthy_member();
+	await_request();
+	fix_done(fix_net.n_requests - 1, -ETIMEDOUT, "timed out");
+	assert_int_equal(30, answer_next_request());
+}
+
+TEST_WITH(a_resting_peer_asks_again_after_the_members_have_changed, fix_setup, fix_teardown)
+{
+	rest_beside_a_healthy_member();
+	fix_ping(2, 3600);
+	assert_int_equal(5, answer_next_request());
+	assert_int_equal(330, answer_next_request());
+	for (unsigned i = 10; i < 20; i++) /* Among many members, the requests keep their pace. */
+		fix_ping(i, 3600);
+	assert_int_equal(30, answer_next_request());
+}
+
 TEST_WITH(addresses_that_it_told_of_are_learnt_where_it_is_trusted, fix_setup, fix_teardown)
 {
 	fix_up(1);
