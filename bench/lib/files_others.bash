@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154,SC2034 # shared with bench/files and the files that it sources
+# shellcheck disable=SC2154,SC2034 # shared with bench/files, bench/idle and the files that they source
 # The local disk, sshfs, rclone and Syncthing as systems of bench/files (see files_systems.bash). Each has its default
 # settings, except where another one makes it faster here.
 
@@ -54,32 +54,38 @@ rclone_prepare() {
 
 # ---- Syncthing. It is told to scan at once, as pinfs is told to store; by itself, it would wait for 10 seconds. ----
 
+syncthing_ids=() # These are the device IDs, by host.
+
 # syncthing_call HOST PATH [OPTIONS OF CURL]
 syncthing_call() {
 	on "$1" curl -sf -H 'X-API-Key: bench' "http://127.0.0.1:8384/rest/$2" "${@:3}"
 }
 
+# syncthing_launch HOST HOME [SETTING]: starts a new Syncthing without the public services, and without SETTING. It sets
+# syncthing_ids[HOST].
+syncthing_launch() {
+	local services="globalAnnounceEnabled|relaysEnabled|natEnabled|crashReportingEnabled${3:+|$3}"
+	syncthing generate --home "$2" --no-default-folder --skip-port-probing
+	sed -i -E "s/($services)>true/\\1>false/" "$2/config.xml"
+	syncthing_ids[$1]=$(syncthing serve --home "$2" --device-id)
+	# With STMONITORED, this process does the work, and starts no child for it.
+	daemon_start "$1" env STNOUPGRADE=1 STMONITORED=1 syncthing serve --home "$2" --no-browser --gui-apikey bench
+}
+
 syncthing_start() {
-	local host other home
-	local -a ids=()
-	local services='globalAnnounceEnabled|localAnnounceEnabled|relaysEnabled|natEnabled|crashReportingEnabled'
+	local host other
 	folder=$work/disk1/shared second_folder=$work/disk2/shared
 	for host in 1 2; do
-		home=$work/disk$host/syncthing
 		mkdir "$work/disk$host/shared"
-		syncthing generate --home "$home" --no-default-folder --skip-port-probing
-		sed -i -E "s/($services)>true/\\1>false/" "$home/config.xml"
-		ids[host]=$(syncthing serve --home "$home" --device-id)
-		# With STMONITORED, this process does the work, and starts no child for it.
-		daemon_start "$host" env STNOUPGRADE=1 STMONITORED=1 syncthing serve --home "$home" --no-browser --gui-apikey bench
+		syncthing_launch "$host" "$work/disk$host/syncthing" localAnnounceEnabled
 	done
 	for host in 1 2; do
 		other=$((3 - host))
 		wait_for 60 syncthing_is_ready "$host"
-		syncthing_call "$host" config/devices -d "{\"deviceID\": \"${ids[other]}\",
+		syncthing_call "$host" config/devices -d "{\"deviceID\": \"${syncthing_ids[other]}\",
 			\"addresses\": [\"tcp://$(host_ip "$other"):22000\"]}"
 		syncthing_call "$host" config/folders -d "{\"id\": \"shared\", \"path\": \"$work/disk$host/shared\",
-			\"fsWatcherEnabled\": false, \"devices\": [{\"deviceID\": \"${ids[other]}\"}]}"
+			\"fsWatcherEnabled\": false, \"devices\": [{\"deviceID\": \"${syncthing_ids[other]}\"}]}"
 	done
 	wait_for 120 syncthing_is_connected
 }

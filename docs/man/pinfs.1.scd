@@ -415,6 +415,11 @@ every ten seconds, and so notices a crash of Kubo later. In raft mode, it still
 wakes up over ten times a second. *pinfs-kubo* sleeps until its process
 *kubo-waiter* reports a change.
 
+Idle peers still exchange a ping and their free space every 15 seconds, because
+that is how they notice a dead peer or Kubo. _docs/performance.md_ says how much
+traffic that is. On a metered line, see *monitor_ping_interval* in
+*pinfs.json*(5).
+
 # SIGNALS
 
 *fusermount3 -u*, SIGTERM, SIGINT and SIGHUP (unless ignored, as by *nohup*(1))
