@@ -81,6 +81,23 @@ spreads() {
 	done
 }
 
+# metric_end N M NAME: prints the Unix time at which the valid metric of host M expires on host N, or fails.
+metric_end() {
+	jq -e --arg id "$(peer_id "$2")" '.[] | select(.peer == $id) | .expire / 1e9 | floor' "$(mnt "$1")/health/metrics/$3.json"
+}
+
+# outlasts N M NAME TIME: whether that metric expires after this Unix time.
+outlasts() {
+	local end
+	end=$(metric_end "$1" "$2" "$3") && ((end > $4))
+}
+
+# go_has_short_tag M: whether the Go peer on host 4 has a tag of host M that is valid for at most 30 s.
+go_has_short_tag() {
+	rest 4 monitor/metrics/tag:group |
+		jq -e --arg id "$(peer_id "$1")" 'any(.[]; .peer == $id and .expire - .received_at <= 30e9)'
+}
+
 # lead_from_behind_nat: starts a raft cluster of the hosts 1 and 3, which host 3 leads.
 lead_from_behind_nat() {
 	raft_init 1
@@ -180,11 +197,48 @@ lead_from_behind_nat() {
 	[[ $output == *"Open TCP port 4001 on $(host_ip 2), or set fuse.relay"* ]]
 }
 
+@test "unchanged tags last for minutes, but a lost peer counts as down when its ping expires, also on an earlier relay" {
+	local latest n
+	latest=$(<"$project/tests/peers/latest-release")
+	skip_without_release "$latest"
+	PINFS=$(release_program "$latest") ours_init 1
+	PINFS=$(release_program "$latest") ours_start 1
+	for n in 3 4; do
+		ours_init "$n" '.informer.tags.metric_ttl = "30s"'
+		peers_know "$n" 1
+		ours_start "$n"
+	done
+	wait_for 20 is_via 4 3 1
+	wait_for 30 outlasts 4 3 tag:group $((EPOCHSECONDS + 300))
+	wait_for 20 outlasts 4 3 ping $((EPOCHSECONDS + 8))
+	metric_end 4 3 pinqueue
+	fails outlasts 4 3 pinqueue $((EPOCHSECONDS + 60)) # Its metric_ttl is configured.
+
+	pinfs_kill9 "$(mnt 3)"
+	wait_for 15 fails metric_end 1 3 ping
+	wait_for 15 fails metric_end 4 3 ping
+	metric_end 4 3 tag:group
+}
+
+# bats test_tags=extended
+@test "a Go peer that joins gets tags with the configured lifetime" {
+	skip_without_go
+	skip_without_kubo
+	[ -e "$BATS_FILE_TMPDIR/kubo4.pid" ] || host_kubo 4
+	ours_init 3 '.informer.tags.metric_ttl = "30s"'
+	start_all 3
+	wait_for 30 outlasts 1 3 tag:group $((EPOCHSECONDS + 300))
+	go_init 4
+	peers_know 4 1
+	go_start 4
+	wait_for 30 go_has_short_tag 3
+}
+
 # bats test_tags=extended
 @test "a Go peer behind NAT answers status queries through a relay, and gets answers" {
 	skip_without_go
 	skip_without_kubo
-	host_kubo 4 # A Go peer sends no pings without it.
+	[ -e "$BATS_FILE_TMPDIR/kubo4.pid" ] || host_kubo 4 # A Go peer sends no pings without it.
 	start_all 3
 	go_init 4
 	peers_know 4 1

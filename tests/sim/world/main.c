@@ -68,7 +68,7 @@ static const struct scenario *scenario_at(unsigned index)
 		declined_scenarios,  frame_scenarios, collection_scenarios,   forgetting_scenarios,
 		report_scenarios,    unit_scenarios,  moving_scenarios,       divided_scenarios,
 		time_scenarios,      hole_scenarios,  last_version_scenarios, lost_merge_scenarios,
-		lost_base_scenarios, relay_scenarios, choice_scenarios
+		lost_base_scenarios, relay_scenarios, choice_scenarios,       idle_scenarios
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)

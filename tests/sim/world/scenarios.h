@@ -22,7 +22,7 @@ extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_s
     report_scenarios[], rescue_scenarios[], declined_scenarios[], frame_scenarios[],
     time_scenarios[], hole_scenarios[], last_version_scenarios[], lost_merge_scenarios[],
     lost_base_scenarios[], relay_scenarios[], moving_scenarios[], divided_scenarios[],
-    choice_scenarios[], collection_scenarios[];
+    choice_scenarios[], collection_scenarios[], idle_scenarios[];
 
 /* The scenarios of unit_scenarios.c. */
 extern const struct scenario unit_scenarios[];

@@ -124,6 +124,18 @@ TEST_WITH(a_living_member_is_kept_connected_where_it_is_trusted, fix_setup, fix_
 	assert_int_equal(1u << 3, fix_net.kept);
 }
 
+TEST_WITH(metrics_are_left_to_relays_only_while_all_members_are_connected, fix_setup, fix_teardown)
+{
+	const struct gossip_topic *topic = &fix_net.topic;
+
+	fix_up(1);
+	assert_true(topic->are_all_neighbours(topic->arg));
+	fix_ping(2, 30);
+	assert_false(topic->are_all_neighbours(topic->arg));
+	fix_up(2);
+	assert_true(topic->are_all_neighbours(topic->arg));
+}
+
 TEST_WITH(a_member_is_asked_when_it_comes_and_every_thirty_seconds, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
