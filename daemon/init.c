@@ -351,6 +351,8 @@ static int edit_service(const struct init_options *options, struct plan *plan, j
 			return r;
 	}
 	r = init_service_set_owner_only(doc, options->owner_only, e);
+	if (r == 0 && options->kubo_port != 0)
+		r = init_service_move_kubo(doc, options->kubo_port, e);
 	if (r < 0)
 		return r;
 	if (options->on_demand) {

@@ -55,6 +55,8 @@ struct init_options {
 	 * its value. CONFIG_ON also makes "mount" the default of @http_rights in an existing file.
 	 */
 	enum config_switch owner_only;
+	/* Unless it is 0, this port replaces Kubo's default one in an existing service.json. */
+	unsigned kubo_port;
 	/* Enable the setting fuse.on_demand: the peer stores no copies of pinned content for the
 	 * cluster, and fetches content only when it is read. */
 	bool on_demand;

@@ -11,8 +11,10 @@
 
 #include "daemon/config/conf_tables.h"
 #include "daemon/config/config_internal.h"
+#include "daemon/kubo_memory.h"
 #include "daemon/secret.h"
 #include "types/invitation.h"
+#include "util/container.h"
 
 /* ---- ports ---- */
 
@@ -164,6 +166,26 @@ int init_service_set_owner_only(json_t *doc, enum config_switch request, struct 
 	if (request == CONFIG_UNCHANGED)
 		return 0;
 	return set_key(doc, &conf_fuse, INIT_OWNER_ONLY, json_boolean(request == CONFIG_ON), e);
+}
+
+int init_service_move_kubo(json_t *doc, unsigned port, struct err *e)
+{
+	static const struct conf_section *const schemas[] = { &conf_ipfshttp, &conf_ipfsproxy };
+	static const char key[] = "node_multiaddress";
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(schemas); i++) {
+		json_t *section = config_doc_get(doc, schemas[i]->path);
+		const char *address = json_string_value(conf_get(section, key));
+
+		if (!section &&
+		    schemas[i] == &conf_ipfsproxy) /* A new section would start the proxy. */
+			continue;
+		if (!address || !*address || strcmp(address, KUBO_DEFAULT_ADDRESS) == 0)
+			r = set_key(doc, schemas[i], key,
+				    json_sprintf(KUBO_DEFAULT_HOST "/tcp/%u", port), e);
+	}
+	return r;
 }
 
 /* ---- the values of an invitation ---- */

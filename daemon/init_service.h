@@ -49,6 +49,9 @@ int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct er
 /* Sets fuse.owner_only in @doc, if there is a @request. Returns 0 or -ENOMEM. */
 int init_service_set_owner_only(json_t *doc, enum config_switch request, struct err *e);
 
+/* Gives the addresses of Kubo in @doc this @port, if they are the default. Returns 0 or -ENOMEM. */
+int init_service_move_kubo(json_t *doc, unsigned port, struct err *e);
+
 /* Copies the invitation's secret into the service.json document @doc. @is_new means that the peer
  * has never been a member of the inviting cluster. In that case, the other cluster-wide settings,
  * such as the consensus mode, are copied too. Returns 0 or -errno. */

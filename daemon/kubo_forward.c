@@ -172,9 +172,8 @@ static void refuse(struct kubo_forward *forward, struct link *link)
 	    "Content-Type: text/plain; charset=utf-8\r\n"
 	    "Connection: close\r\n"
 	    "\r\n"
-	    "This port leads to the Kubo of a pinfs peer, which only its owner and root may use. "
-	    "The "
-	    "owner can open it to all accounts: see --no-owner-only in pinfs(1).\n";
+	    "This port belongs to the pinfs peer of another user, and only that user and root may "
+	    "use its Kubo. See docs/installing.md of pinfs.\n";
 	const uv_buf_t bytes = uv_buf_init(link->reply.buffer, sizeof(reply) - 1);
 	unsigned n = 0;
 

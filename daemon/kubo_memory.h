@@ -19,7 +19,7 @@
  * Earlier releases and ipfs-cluster-service do not write it. */
 #define KUBO_DEFAULT_FILE "kubo-by-default"
 /* This file has a port that pinfs-kubo has chosen in place of the default one, and that was stored
- * in service.json. Only --init --owner-only writes it. */
+ * in service.json. Only owner_only.h writes it. */
 #define KUBO_MOVED_FILE "kubo-moved-port"
 #define KUBO_DEFAULT_ADDRESS "/ip4/127.0.0.1/tcp/5001"
 #define KUBO_DEFAULT_HOST "/ip4/127.0.0.1"

@@ -10,10 +10,11 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "daemon/config/config_internal.h"
-#include "ipfs/kubo_disk.h"
 #include "util/clock.h"
 #include "util/program.h"
+
+#define LOG_AREA "kubo"
+#include "util/log.h"
 
 /* The ports up to this one count as chosen by pinfs-kubo, also if lower ones are free again. */
 #define LAST_USUAL_PORT 5004
@@ -26,11 +27,6 @@
 #define IS_OPEN "other accounts of this machine can read and destroy all files through Kubo's API"
 
 /* ---- the facts ---- */
-
-static bool is_same_port(struct kubo_port a, struct kubo_port b)
-{
-	return a.number == b.number && strcmp(a.host, b.host) == 0;
-}
 
 /* Whether @port is Kubo's default, or one that pinfs-kubo may have taken in its place. */
 static bool is_usual(struct kubo_port port)
@@ -78,8 +74,8 @@ void kubo_socket_access(const struct config *config, const char *path, struct ku
 	    ret->repository.socket[0] ? 0 : kubo_local_socket_path(&ret->repository.path, socket);
 }
 
-/* Does the same for the repository of the peer. Only the services may have IPFS_PATH. */
-static void find_access(const struct config *config, struct kubo_access *ret)
+/* Only the services may have IPFS_PATH. */
+void kubo_socket_find(const struct config *config, struct kubo_access *ret)
 {
 	struct kubo_start start;
 	struct path remembered;
@@ -136,7 +132,7 @@ void kubo_socket_resolve(struct config *config, struct kubo_socket *ret)
 	memset(ret, 0, sizeof(*ret));
 	if (is_address_chosen(config))
 		return;
-	find_access(config, &access);
+	kubo_socket_find(config, &access);
 	if (!kubo_rules_uses_socket(&access))
 		return;
 	memcpy(ret->path, access.repository.socket, sizeof(ret->path));
@@ -153,6 +149,25 @@ void kubo_socket_resolve(struct config *config, struct kubo_socket *ret)
 	config->kubo.node_multiaddress = socket;
 	if (multiaddr_equal(&config->ipfsproxy.node, &configured) && !config->ipfsproxy.node_https)
 		config->ipfsproxy.node = socket;
+}
+
+/* pinfs-kubo warns by itself when it starts Kubo. */
+static void warn_if_open(const struct config *config)
+{
+	char text[KUBO_SOCKET_TEXT_MAX];
+	struct kubo_access access;
+	struct kubo_start start;
+	enum kubo_opening opening;
+
+	kubo_local_start(config->folder, &start);
+	if (!config->fs.owner_only || is_address_chosen(config) || start.token[0])
+		return;
+	kubo_socket_find(config, &access);
+	kubo_socket_probe(&access);
+	opening = kubo_rules_opening(&access);
+	if (access.repository.is_own && opening != KUBO_OPEN_OF_USER &&
+	    kubo_socket_is_open(config, &access))
+		log_warn("%s", kubo_socket_explain(config, &access, text));
 }
 
 /* pinfs-kubo locks the configuration folder from its question whether the peer runs until it has
@@ -174,6 +189,8 @@ void kubo_socket_attach(struct config *config, struct kubo_socket *ret)
 		unlink(note.s);
 	if (folder >= 0)
 		close(folder);
+	if (!ret->path[0])
+		warn_if_open(config);
 }
 
 void kubo_socket_detach(const char *folder, const struct kubo_socket *socket)
@@ -249,8 +266,7 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 	return out;
 }
 
-/* Whether Kubo's API may be open to others now, or when Kubo starts as it is. */
-static bool is_open(const struct config *config, const struct kubo_access *access)
+bool kubo_socket_is_open(const struct config *config, const struct kubo_access *access)
 {
 	if ((config->kubo.auth_secret && *config->kubo.auth_secret) ||
 	    multiaddr_first(&config->kubo.node_multiaddress) == MULTIADDR_UNIX)
@@ -262,127 +278,27 @@ static bool is_open(const struct config *config, const struct kubo_access *acces
 
 const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKET_TEXT_MAX])
 {
+	const unsigned port = kubo_local_port(&config->kubo.node_multiaddress).number;
+	const uid_t listener = kubo_local_listener(port);
+	char user[KUBO_USER_NAME_MAX];
 	struct kubo_access access;
 
-	if (kubo_local_port(&config->kubo.node_multiaddress).number == 0)
+	if (port == 0)
 		return NULL;
-	find_access(config, &access);
+	kubo_socket_find(config, &access);
 	kubo_socket_probe(&access);
-	if (!is_open(config, &access) || kubo_rules_opening(&access) == KUBO_OPEN_BY_ADDRESS)
+	if (!access.is_address_chosen && !kubo_rules_uses_socket(&access) &&
+	    kubo_rules_is_other_person(listener, geteuid())) {
+		kubo_local_user_name(listener, user);
+		snprintf(out, KUBO_SOCKET_TEXT_MAX,
+			 "port %u belongs to the user %s, who can read and destroy all that this "
+			 "peer stores in a Kubo there; %s starts a Kubo of your own, unless the "
+			 "content is there already",
+			 port, user, starter());
+		return out;
+	}
+	if (!kubo_socket_is_open(config, &access) ||
+	    kubo_rules_opening(&access) == KUBO_OPEN_BY_ADDRESS)
 		return NULL;
 	return kubo_socket_explain(config, &access, out);
-}
-
-/* ---- --init ---- */
-
-/* pinfs-kubo stores the port of its repository in a new service.json if the default one is taken.
- * That port stays in the file, because the default one may lead to another person's Kubo. */
-static int note_moved_port(const struct config *config, const struct kubo_access *access,
-			   struct err *e)
-{
-	const struct kubo_port port = kubo_local_port(&config->kubo.node_multiaddress);
-	char text[MOVED_FILE_MAX];
-
-	if (port.number == KUBO_DEFAULT_PORT || !access->has_usual_port ||
-	    !is_same_port(port, access->repository.api) ||
-	    kubo_rules_must_wait(&access->memory, &access->repository))
-		return 0;
-	snprintf(text, sizeof(text), "%u\n", port.number);
-	return path_write_atomic(path_in(config->folder, KUBO_MOVED_FILE).s, text, strlen(text),
-				 0600, e);
-}
-
-static void print_other_ways(const struct config *config, const struct kubo_repository *repository)
-{
-	json_t *document = kubo_disk_document(repository->path.s, "config");
-	const json_t *gateway = json_object_get(json_object_get(document, "Addresses"), "Gateway");
-
-	if (json_string_length(gateway) > 0 || json_array_size(gateway) > 0)
-		puts("still open: Kubo's gateway gives any content to whoever knows its CID; see "
-		     "\"The "
-		     "gateway of Kubo\" in docs/installing.md");
-	if (repository->is_own && path_lacks(repository->path.s, "swarm.key"))
-		quote_print(
-		    stdout,
-		    "still open: Kubo is not private, so other IPFS nodes can fetch content "
-		    "from it; to prevent that, run on every machine: %s",
-		    program_private_command());
-	if (strcmp(config->fs.http_rights, "mount") != 0)
-		puts("still open: HTTP clients need no password, because fuse.http_rights is not "
-		     "\"mount\"");
-	json_decref(document);
-}
-
-static void print_opt_in(const struct config *config)
-{
-	char text[KUBO_SOCKET_TEXT_MAX];
-	struct kubo_access access;
-
-	find_access(config, &access);
-	kubo_socket_probe(&access);
-	if (is_open(config, &access) && kubo_rules_opening(&access) == KUBO_CLOSED)
-		quote_print(
-		    stdout,
-		    "Kubo must restart too: stop it before you start pinfs, and let %s start it",
-		    starter());
-	else if (is_open(config, &access))
-		quote_print(stdout, "still open: %s", kubo_socket_explain(config, &access, text));
-	print_other_ways(config, &access.repository);
-}
-
-/* Puts the API back at its port. The form of the file stays as Kubo and pinfs-kubo expect it. */
-static int restore_port(const struct kubo_repository *repository, struct err *e)
-{
-	const struct path file = path_in(repository->path.s, "config");
-	json_t *document = kubo_disk_document(repository->path.s, "config");
-	json_t *address = json_sprintf("%s/tcp/%u", repository->api.host, repository->api.number);
-	struct buf text = BUF_INIT(0);
-	int r;
-
-	if (json_object_set_new(json_object_get(document, "Addresses"), "API", address) < 0 ||
-	    config_doc_text(document, &text) < 0)
-		r = err_set(e, -EIO, "cannot read %s, so Kubo keeps its socket", file.s);
-	else
-		r = path_rewrite(file.s, text.data, text.len, 0600, e);
-	if (r == 0)
-		unlink(path_in(repository->path.s, KUBO_FORMER_API_FILE).s);
-	buf_wipe(&text); /* The file has Kubo's private key. */
-	json_decref(document);
-	return r;
-}
-
-/* The port returns at once if it can, because pinfs-kubo may never start this Kubo again. */
-static int opt_out(const struct kubo_repository *repository, struct err *e)
-{
-	int r;
-
-	if (repository->runs || repository->api.number == 0) {
-		puts("Kubo keeps its socket while it runs: stop it, and repeat this command");
-		return 0;
-	}
-	r = restore_port(repository, e);
-	if (r == 0)
-		printf("Kubo's API is at port %u again, for all accounts of this machine\n",
-		       repository->api.number);
-	return r;
-}
-
-int kubo_socket_follow_init(const char *folder, struct err *e)
-{
-	struct kubo_access access;
-	struct config *config;
-	int r = config_peek(folder, &config, NULL);
-
-	if (r < 0)
-		return err_sys(e, r, "cannot read %s/" CONFIG_FILE, folder);
-	find_access(config, &access);
-	if (config->fs.owner_only) {
-		r = note_moved_port(config, &access, e);
-		if (r == 0)
-			print_opt_in(config);
-	} else if (access.repository.socket[0]) {
-		r = opt_out(&access.repository, e);
-	}
-	config_free(config);
-	return r;
 }

@@ -26,7 +26,8 @@ struct kubo_socket {
 /* Replaces the addresses of Kubo in @config by the socket, if they stand for it. */
 void kubo_socket_resolve(struct config *config, struct kubo_socket *ret);
 
-/* Does the same for a peer that has locked its folder, and makes pinfs-kubo keep to the result. */
+/* Does the same for a peer that has locked its folder, and makes pinfs-kubo keep to the result.
+ * It logs a warning if Kubo should have the socket, and has not. */
 void kubo_socket_attach(struct config *config, struct kubo_socket *ret);
 
 /* Undoes kubo_socket_attach, before the peer in @folder releases its lock. */
@@ -36,8 +37,14 @@ void kubo_socket_detach(const char *folder, const struct kubo_socket *socket);
  * must not have been resolved. */
 void kubo_socket_access(const struct config *config, const char *path, struct kubo_access *ret);
 
+/* Does the same for the repository that the peer uses, or would use. */
+void kubo_socket_find(const struct config *config, struct kubo_access *ret);
+
 /* Tries whether the file system of the repository has sockets, and notes a failure in @access. */
 void kubo_socket_probe(struct kubo_access *access);
+
+/* Returns whether Kubo's API may be open to others now, or when Kubo starts as it is. */
+bool kubo_socket_is_open(const struct config *config, const struct kubo_access *access);
 
 /* Says why Kubo has no socket, and what to do. Returns @out. */
 const char *kubo_socket_explain(const struct config *config, const struct kubo_access *access,
@@ -46,7 +53,3 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 /* Returns the warning for --check in @out, or NULL if there is none. @config must not have been
  * resolved. */
 const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKET_TEXT_MAX]);
-
-/* Completes --init with --owner-only or --no-owner-only in @folder, and prints what is left to do
- * and what stays open. Returns 0 or -errno. */
-int kubo_socket_follow_init(const char *folder, struct err *e);

@@ -15,10 +15,10 @@
 #include "daemon/first_start.h"
 #include "daemon/init.h"
 #include "daemon/join.h"
-#include "daemon/kubo_socket.h"
 #include "daemon/kubo_waiter.h"
 #include "daemon/mountpoint.h"
 #include "daemon/new_secret.h"
+#include "daemon/owner_only.h"
 #include "daemon/ownership.h"
 #include "daemon/process.h"
 #include "daemon/secret.h"
@@ -61,6 +61,8 @@ static int command_init(const struct options *options, struct err *e)
 	free(data);
 	if (options->new_secret)
 		io.ask_secret = new_secret_make;
+	if (options->owner_only == CONFIG_OFF)
+		io.kubo_port = owner_only_port_after_opt_out(io.folder);
 	r = options->new_secret ? new_secret_check(io.folder, e) : 0;
 	if (r == 0)
 		r = config_init(&io, &res, e);
@@ -69,7 +71,7 @@ static int command_init(const struct options *options, struct err *e)
 	if (r == 0 && options->new_secret)
 		new_secret_report(io.folder);
 	if (r == 0 && options->owner_only != CONFIG_UNCHANGED)
-		r = kubo_socket_follow_init(io.folder, e);
+		r = owner_only_apply(io.folder, e);
 	free(by_default);
 	return daemon_code_of(r);
 }

@@ -180,8 +180,8 @@ in an existing _service.json_.
 	configuration, and *--force* keeps its value. Stop Kubo too before you
 	change it. *--owner-only* also sets *fuse.http_rights* to *mount* in an
 	existing file, unless *--http-rights* is given, and prints what stays open.
-	*--no-owner-only* gives Kubo its port back, and leaves *fuse.http_rights* as
-	it is.
+	*--no-owner-only* gives Kubo its port back, stores that port in
+	_service.json_, and leaves *fuse.http_rights* as it is.
 
 ## Mount options
 
@@ -398,7 +398,7 @@ While the peer uses the socket, except with *-o offline*, it listens at the port
 of 127.0.0.1 that the API had before. It passes the connections of its own user
 and of root to the socket unchanged. All other clients get the status 403,
 whatever *fuse.http_rights* says. If the port is taken, the log says so, and the
-peer runs without it.
+peer runs without it until its next start.
 
 # IDLE MACHINES
 
@@ -649,8 +649,8 @@ _kubo-by-default_
 	*pinfs-kubo* avoids another person's Kubo there.
 
 _kubo-moved-port_
-	This file of *--owner-only* says that *pinfs-kubo*, and no user, has chosen
-	the port of Kubo in _service.json_.
+	This file says that *pinfs-kubo*, and no user, has chosen the port of Kubo
+	in _service.json_, so that this port stands for the socket too.
 
 _kubo-socket_
 	This file exists while the peer uses Kubo's socket.

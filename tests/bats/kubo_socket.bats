@@ -155,6 +155,7 @@ warns() {
 
 	stage "the repository is replaced while the peer runs"
 	stop kubo
+	wait_for 60 grep "^Kubo does not answer" "$HOME/pinfs/health/problems" # Until then, the peer writes kubo-id again.
 	rm -r "$repository" "$HOME/.local/share/pinfs/repository" "$folder/kubo-id"
 	IPFS_PATH=$repository start_kubo
 	has_socket
@@ -198,16 +199,28 @@ warns() {
 	run -75 "$PINFS" --init --owner-only
 	stop
 
+	stage "a Kubo that runs meanwhile keeps its port, and the peer says so"
+	start kubo ipfs daemon
+	wait_for 60 rpc 5001 id
+	run -0 "$PINFS" --init --owner-only
+	[[ $output == *"Kubo must restart too"* ]]
+	start_pinfs
+	grep "warning.* until it gets its socket" "$log.pinfs.log"
+	stop pinfs
+	stop kubo
+
 	stage "opting in"
 	config_set "$folder" '.fuse.http_rights = "all"'
 	run -0 "$PINFS" --init --owner-only
-	[[ $output == *"previous version is kept"*"Kubo must restart too"* && $output != *"still open"* ]]
+	[[ $output == *"previous version is kept"*"its API is the socket"* && $output != *"still open"* ]]
 	jq -e '.fuse.http_rights == "mount" and .api.restapi.cors_allowed_origins == ["*"]' "$folder/service.json"
-	run_both
+	start_pinfs
+	start kubo ipfs daemon
+	wait_for 60 rpc 5001 id
 	stores
 	has_socket
-	rpc 5001 id
-	stop
+	stop pinfs
+	stop kubo
 
 	stage "./run of 0.3.0 works with the socket"
 	run_both "$old_script" "$old"
@@ -323,7 +336,7 @@ run_as() {
 
 	stage "idle connections of another account keep nobody out"
 	as other bash -c 'for _ in {1..40}; do exec {fd}<>/dev/tcp/127.0.0.1/5001; done; curl -sm 20 127.0.0.1:5001' |
-		grep "only its owner and root"
+		grep "belongs to the pinfs peer of another user"
 	rpc 5001 id
 
 	stage "the second user"
@@ -342,13 +355,20 @@ run_as() {
 }
 
 # bats test_tags=root
-@test "a second user whose configuration has the next port opts in too, and keeps that port" {
+@test "a second user keeps the next port after opting out and in, and is warned of the Kubo of the first" {
 	local home=$BATS_TEST_TMPDIR/other
-	run_as user
-	CLUSTER_FUSE_OWNERONLY=false run_as other
+	CLUSTER_FUSE_OWNERONLY=false run_as user
+	as other "$PINFS" --init
+	run as other "$PINFS" --check
+	[[ $output == *"warn  access: port 5001 belongs to the user user"* ]]
+	run_as other
 	stop other
-	config_set "$home/.ipfs-cluster" '(.ipfs_connector.ipfshttp, .api.ipfsproxy).node_multiaddress = "/ip4/127.0.0.1/tcp/5002"'
-	chown other "$home/.ipfs-cluster/service.json"
+	as other env HOME="$home" "$PINFS" --init --no-owner-only
+	jq -e '[.ipfs_connector.ipfshttp, .api.ipfsproxy] | all(.node_multiaddress == "/ip4/127.0.0.1/tcp/5002")' \
+		"$home/.ipfs-cluster/service.json"
+	run_as other
+	repository=$home/.ipfs has_port 5002
+	stop other
 	as other env HOME="$home" "$PINFS" --init --owner-only
 	run_as other
 	repository=$home/.ipfs has_socket
