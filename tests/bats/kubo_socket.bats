@@ -5,7 +5,9 @@ load lib/common
 
 setup() {
 	skip_without_kubo
-	export HOME="$BATS_TEST_TMPDIR/h é" # It is short enough for a socket.
+	homes=$(mktemp -u /tmp/pinfs-homes.XXXXXX) # The folder of the test can have too long a path for a socket.
+	ln -s "$BATS_TEST_TMPDIR" "$homes"
+	export HOME="$homes/my home é"
 	log=$BATS_TEST_TMPDIR/log repository=$HOME/.ipfs folder=$HOME/.ipfs-cluster script=$project/packages/pinfs-kubo
 	mkdir -p "$HOME" "$BATS_TEST_TMPDIR/bin"
 	ln -s "$PINFS" "$BATS_TEST_TMPDIR/bin/pinfs"
@@ -19,6 +21,7 @@ teardown() {
 	for file in "$log".*pid; do
 		[ ! -e "$file" ] || stop_pid "$(<"$file")"
 	done
+	rm -f "${homes:-}"
 }
 
 # run_both [SCRIPT PINFS]: runs pinfs and Kubo as ./run does.
@@ -124,8 +127,8 @@ warns() {
 	fails rpc 5001 id
 
 	stage "the home folder moves"
-	mv "$HOME" "$BATS_TEST_TMPDIR/moved"
-	HOME=$BATS_TEST_TMPDIR/moved repository=$BATS_TEST_TMPDIR/moved/.ipfs
+	mv "$HOME" "$homes/moved"
+	HOME=$homes/moved repository=$homes/moved/.ipfs
 	run_both
 	stores
 	[ "$(<"$repository/api")" = "/unix$repository/api.sock" ]
@@ -311,7 +314,7 @@ warns() {
 # run_as USER: runs pinfs and Kubo for this user, with a home folder of this test, and stores a file.
 run_as() {
 	local -a becoming
-	local home=$BATS_TEST_TMPDIR/$1
+	local home=$homes/$1
 	chmod a+x "$BATS_RUN_TMPDIR" "${BATS_TEST_TMPDIR%/*}" "$BATS_TEST_TMPDIR"
 	install -d -o "$1" "$home"
 	becoming "$1"
@@ -327,12 +330,12 @@ run_as() {
 @test "the port admits only the owner and root, whatever http_rights says, and two users each get their own" {
 	local id
 	CLUSTER_FUSE_HTTPRIGHTS=all run_as user
-	id=$(jq -r .Identity.PeerID "$BATS_TEST_TMPDIR/user/.ipfs/config")
+	id=$(jq -r .Identity.PeerID "$homes/user/.ipfs/config")
 	[ "$(as user curl -sfm 20 -X POST http://127.0.0.1:5001/api/v0/id | jq -r .ID)" = "$id" ]
 	[ "$(rpc 5001 id | jq -r .ID)" = "$id" ]
 	[ "$(other_rpc 5001 id)" = 403 ]
 	[ "$(other_rpc 5001 shutdown)" = 403 ]
-	fails as other curl -sm 20 --unix-socket "$BATS_TEST_TMPDIR/user/.ipfs/api.sock" -X POST http://localhost/api/v0/id
+	fails as other curl -sm 20 --unix-socket "$homes/user/.ipfs/api.sock" -X POST http://localhost/api/v0/id
 
 	stage "idle connections of another account keep nobody out"
 	as other bash -c 'for _ in {1..40}; do exec {fd}<>/dev/tcp/127.0.0.1/5001; done; curl -sm 20 127.0.0.1:5001' |
@@ -348,7 +351,7 @@ run_as() {
 	stage "a port that is taken is only logged"
 	stop user
 	stop other
-	echo /ip4/127.0.0.1/tcp/5001 >"$BATS_TEST_TMPDIR/other/.ipfs/api-before-pinfs"
+	echo /ip4/127.0.0.1/tcp/5001 >"$homes/other/.ipfs/api-before-pinfs"
 	run_as other
 	run_as user
 	grep "cannot offer Kubo's API at port 5001" "$log.user.log"
@@ -356,7 +359,7 @@ run_as() {
 
 # bats test_tags=root
 @test "a second user keeps the next port after opting out and in, and is warned of the Kubo of the first" {
-	local home=$BATS_TEST_TMPDIR/other
+	local home=$homes/other
 	CLUSTER_FUSE_OWNERONLY=false run_as user
 	as other "$PINFS" --init
 	run as other "$PINFS" --check

@@ -214,6 +214,7 @@ alice_loses_all_and_restores() {
 	root_booted systemctl stop busy.socket busy.service # A port that never answers delays a first start.
 	alice_loses_all_and_restores
 	root_booted systemctl disable --now pinfs-kubo@alice pinfs@alice
+	alice 'pinfs --init --no-owner-only' # A peer whose Kubo has a socket ignores any Kubo at the port.
 	root_halt
 	kill "$server"
 	server=
