@@ -119,6 +119,11 @@ shows() {
 
 @test "the page can change pins behind a reverse proxy that replaces Host" {
 	local -a proxied=(-A Mozilla/5.0 -H 'Origin: http://nas.lan')
+	api POST "/pins/$(cid_of proxied)" "${proxied[@]}" -H 'X-Pinfs-Page: 1' | jq -e '.code == 403'
+
+	stage "without fuse.owner_only, a local name needs no entry in cors_allowed_origins"
+	pinfs_stop "$M"
+	CLUSTER_FUSE_OWNERONLY=false pinfs_start "$M" "$C"
 	api POST "/pins/$(cid_of proxied)" "${proxied[@]}" | jq -e '.code == 403'
 	api POST "/pins/$(cid_of proxied)" "${proxied[@]}" -H 'X-Pinfs-Page: 1' | jq -e .cid
 	[ -e "$M/pins/$(cid_of proxied).json" ]
