@@ -38,6 +38,11 @@ kubos_start() {
 	measured=("${kubo_pids[@]}")
 }
 
+# kubos_start_at_port: does the same for programs that use Kubo's port without a pinfs peer.
+kubos_start_at_port() {
+	CLUSTER_FUSE_OWNERONLY=false kubos_start
+}
+
 kubo_is_ready() {
 	nap 0.03
 	grep -q '^Daemon is ready' "$work/disk$1/.local/share/pinfs/kubo.log"
@@ -47,7 +52,7 @@ kubo_is_ready() {
 kubo_start() {
 	HOME=$work/disk1 on 1 "$root/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001 >/dev/null 2>>"$work/daemons.log"
 	kubo_on 1 config Addresses.Gateway /ip4/127.0.0.1/tcp/8080
-	kubos_start
+	kubos_start_at_port
 	[ ${#hosts[@]} = 1 ] || kubo_on 2 swarm connect "/ip4/$(host_ip 1)/tcp/4001/p2p/$(kubo_call 1 id | jq -r .ID)"
 }
 

@@ -21,7 +21,7 @@ client() {
 # ---- the Kubos ----
 
 default_start() {
-	kubos_start
+	kubos_start_at_port
 	measured=("${kubo_pids[1]}")
 }
 
@@ -60,7 +60,7 @@ kubo_empty() {
 	kill -TERM "$script"
 	wait_for 60 gone "$script"
 	rm -r "$work"/disk1/.ipfs/{blocks,datastore}
-	kubos_start
+	kubos_start_at_port
 	measured=("${kubo_pids[1]}" ${peer_pid:+"$peer_pid"})
 	source_connect
 }
