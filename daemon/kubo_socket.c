@@ -298,7 +298,7 @@ const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKE
 		return out;
 	}
 	if (!kubo_socket_is_open(config, &access) ||
-	    kubo_rules_opening(&access) == KUBO_OPEN_BY_ADDRESS)
+	    (kubo_rules_opening(&access) == KUBO_OPEN_BY_ADDRESS && !access.repository.is_own))
 		return NULL;
 	return kubo_socket_explain(config, &access, out);
 }

@@ -283,6 +283,7 @@ warns() {
 	run_both
 	stores
 	has_port 5002
+	warns "whose address you have set"
 }
 
 @test "if the path is too long for a socket, Kubo has the port, and the start and --check say so" {
