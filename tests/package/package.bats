@@ -51,6 +51,8 @@ teardown_file() {
 
 teardown() {
 	[ -z "${server:-}" ] || kill "$server"
+	# A system that a failed test has left running would keep its lock, and so block the next run.
+	! kill -0 "${booted:-none}" 2>/dev/null || root_halt
 }
 
 # journey PINFS: runs journey.sh as an ordinary user.
