@@ -111,7 +111,7 @@ static void on_shut_down(uv_shutdown_t *shutdown, int status)
 	end_flow(container_of(shutdown, struct flow, shutdown));
 }
 
-/* Passes the end of the bytes on. The other direction goes on. */
+/* Forwards the end of file by a half-close. The other direction stays open. */
 static void finish(struct flow *flow)
 {
 	if (!flow->to || uv_shutdown(&flow->shutdown, flow->to, on_shut_down) < 0)

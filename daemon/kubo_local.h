@@ -56,7 +56,7 @@ struct kubo_port kubo_local_port(const struct multiaddr *address);
 /* Returns the account that listens at this TCP port, or KUBO_NO_OWNER. */
 uid_t kubo_local_listener(unsigned port);
 
-/* Returns the first port from @port on at which nobody listens. */
+/* Returns the first port from @port on at which no process listens. */
 struct kubo_port kubo_local_next_free(struct kubo_port port);
 
 #define KUBO_USER_NAME_MAX 64

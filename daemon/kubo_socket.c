@@ -232,7 +232,7 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 	case KUBO_OPEN_BY_ADDRESS:
 	case KUBO_OPEN_OF_USER:
 		snprintf(out, KUBO_SOCKET_TEXT_MAX,
-			 "pinfs changes nothing in a Kubo %s, so whoever reaches its API can read "
+			 "pinfs changes nothing in a Kubo %s, so any client of its API can read "
 			 "and destroy all files; to prevent that, see \"Give Kubo a password\" in "
 			 "docs/installing.md",
 			 access->is_address_chosen ? "whose address you have set"
@@ -242,7 +242,7 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 		kubo_local_socket_path(repository, socket);
 		snprintf(
 		    out, KUBO_SOCKET_TEXT_MAX,
-		    "the address that you have set in Addresses.API stays, so whoever reaches it "
+		    "the address that you have set in Addresses.API stays, so any client of it "
 		    "can read and destroy all files; to prevent that, stop pinfs and Kubo, and "
 		    "run: ipfs config Addresses.API /unix%s",
 		    quote_shell(socket, word, sizeof(word)));

@@ -73,7 +73,8 @@ static void print_other_ways(const struct config *config, const struct kubo_repo
 	const json_t *gateway = json_object_get(json_object_get(document, "Addresses"), "Gateway");
 
 	if (json_string_length(gateway) > 0 || json_array_size(gateway) > 0)
-		puts("still open: Kubo's gateway gives any content to whoever knows its CID; see "
+		puts("still open: Kubo's gateway gives any content to clients that know its CID; "
+		     "see "
 		     "docs/installing.md#the-gateway-of-kubo");
 	if (repository->is_own && path_lacks(repository->path.s, "swarm.key"))
 		quote_print(stdout,
@@ -86,11 +87,10 @@ static void print_other_ways(const struct config *config, const struct kubo_repo
 	for (size_t i = 0; config->restapi.credentials.n == 0 && i < config->restapi.cors_origins.n;
 	     i++)
 		if (!strchr(config->restapi.cors_origins.v[i], '*'))
-			quote_print(
-			    stdout,
-			    "still open: whoever controls the name of %s can use your files "
-			    "through your browser, because cors_allowed_origins lists it",
-			    config->restapi.cors_origins.v[i]);
+			quote_print(stdout,
+				    "still open: the holder of the name in %s can use your files "
+				    "through your browser, because cors_allowed_origins lists it",
+				    config->restapi.cors_origins.v[i]);
 	json_decref(document);
 }
 

@@ -397,7 +397,7 @@ these cases:
 While the peer uses the socket, except with *-o offline*, it listens at the port
 of 127.0.0.1 that the API had before. It passes the connections of its own user
 and of root to the socket unchanged. All other clients get the status 403,
-whatever *fuse.http_rights* says. If the port is taken, the log says so, and the
+regardless of *fuse.http_rights*. If the port is taken, the log says so, and the
 peer runs without it until its next start.
 
 # IDLE MACHINES

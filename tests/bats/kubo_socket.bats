@@ -328,7 +328,7 @@ run_as() {
 }
 
 # bats test_tags=root
-@test "the port admits only the owner and root, whatever http_rights says, and two users each get their own" {
+@test "the port admits only the owner and root, regardless of http_rights, and two users each get their own" {
 	local id
 	CLUSTER_FUSE_HTTPRIGHTS=all run_as user
 	id=$(jq -r .Identity.PeerID "$homes/user/.ipfs/config")
