@@ -6,8 +6,8 @@ kubo_port=15001 # no program listens there
 rest_port=19094 # of the Go peer
 
 go_pid=
-go_ready=    # set when the folder "go-full" has its pins
-go_import_s= # seconds that the import took
+go_ready=     # set when the folder "go-full" has its pins
+go_imports=() # the seconds that each import into it took
 next_number=0
 
 peers_begin() {
@@ -157,17 +157,20 @@ ours_has() {
 	}
 }
 
+# go_import: imports the dump into a new folder "go-full", and notes the time.
 go_import() {
-	"$go" -c "$work/go-full" state import -f "$work/dump"
+	go_stop
+	say "the reference imports $pins pins"
+	go_init go-full
+	sync -f "$work"
+	go_imports+=("$(timed "$go" -c "$work/go-full" state import -f "$work/dump")")
 }
 
 # go_full: fills the folder "go-full" with the pins of the dump, and leaves the daemon stopped.
 go_full() {
 	go_stop
 	[ -z "$go_ready" ] || return 0
-	say "the reference imports $pins pins"
-	go_init go-full
-	go_import_s=$(timed go_import)
+	[ "${#go_imports[@]}" -gt 0 ] || go_import
 	go_start go-full
 	go_has "$pins"
 	go_stop

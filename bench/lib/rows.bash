@@ -6,19 +6,19 @@
 
 row_restore() {
 	local ours=() i
-	go_full
-	ours_stop
 	for ((i = 0; i < rounds; i++)); do
+		ours_stop
+		go_import
 		rm -rf "${work:?}/full"
 		ours_init full
 		ours_start full
 		sync -f "$work"
 		ours+=("$(timed ours_import)")
 		ours_has "$pins"
-		((i + 1 == rounds)) || ours_stop
 	done
-	faster "restore: \`cp dump M/state/import\`, durable" "$go_import_s" "$(median "${ours[@]}")" 20 \
-		"\`state import\`"
+	go_full
+	faster "restore: \`cp dump M/state/import\`, durable" "$(median "${go_imports[@]}")" \
+		"$(median "${ours[@]}")" 20 "\`state import\`"
 }
 
 row_dump() {
@@ -51,10 +51,15 @@ anonymous_most() {
 
 # The store of the reference is not changed, so it can be linked.
 row_takeover() {
-	local theirs ours=() i most
-	go_full
+	local theirs=() ours=() i most
 	ours_stop
-	theirs=$(timed "$go" -c "$work/go-full" state export -f "$work/out")
+	while [ "${#go_imports[@]}" -lt "$rounds" ]; do
+		go_import
+	done
+	go_full
+	for ((i = 0; i < rounds; i++)); do
+		theirs+=("$(calc "$(timed "$go" -c "$work/go-full" state export -f "$work/out") + ${go_imports[i]}")")
+	done
 	: >"$work/memory"
 	anonymous_most "$work/memory" &
 	for ((i = 0; i < rounds; i++)); do
@@ -70,7 +75,7 @@ row_takeover() {
 	most=$(<"$work/memory.most")
 	cmp "$work/out" "$work/m/state/export"
 	ours_stop
-	faster "take over a stopped Go peer: \`pinfs M\`" "$(calc "$theirs + $go_import_s")" \
+	faster "take over a stopped Go peer: \`pinfs M\`" "$(median "${theirs[@]}")" \
 		"$(median "${ours[@]}")" 10 "\`state export\` and \`state import\`"
 	table_row "most anonymous memory meanwhile" "-" "$(short "$most") MiB" "-" "≤ 96 MiB" "$most <= 96"
 }

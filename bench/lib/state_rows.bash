@@ -29,20 +29,24 @@ state_round() {
 }
 
 row_allocated() {
-	local restores=() dumps=() i theirs
+	local their_restores=() their_dumps=() restores=() dumps=() i
 	go_stop
 	"$bench_gen" --allocated "$pins" >"$work/allocated"
 	for ((i = 0; i < rounds; i++)); do
 		state_round "$(realpath "$pinfs")" "$work/allocated"
 		restores+=("$restore_s")
 		dumps+=("$dump_s")
+		go_init go-allocated
+		sync -f "$work"
+		their_restores+=("$(timed "$go" -c "$work/go-allocated" state import -f "$work/allocated")")
+		sync -f "$work"
+		their_dumps+=("$(timed "$go" -c "$work/go-allocated" state export -f "$work/out")")
+		cmp "$work/allocated" "$work/out"
 	done
-	go_init go-allocated
-	theirs=$(timed "$go" -c "$work/go-allocated" state import -f "$work/allocated")
-	faster "restore, with allocations and metadata" "$theirs" "$(median "${restores[@]}")" 20 "\`state import\`"
-	theirs=$(timed "$go" -c "$work/go-allocated" state export -f "$work/out")
-	cmp "$work/allocated" "$work/out"
-	faster "dump, with allocations and metadata" "$theirs" "$(median "${dumps[@]}")" 10 "\`state export\`"
+	faster "restore, with allocations and metadata" "$(median "${their_restores[@]}")" "$(median "${restores[@]}")" \
+		20 "\`state import\`"
+	faster "dump, with allocations and metadata" "$(median "${their_dumps[@]}")" "$(median "${dumps[@]}")" \
+		10 "\`state export\`"
 	rm -r "$work/out" "$work/allocated" "${work:?}/go-allocated"
 }
 
