@@ -15,8 +15,7 @@
 #include "types/peerid.h"
 #include "util/bump.h"
 
-/* Reports list the problems in this order. A new kind needs a row in problems/, and one in
- * docs/problems.md. */
+/* Reports list the problems in this order. A new kind needs a row in problems/. */
 enum problem_kind {
 	PROBLEM_PINSET_MISSING,
 	PROBLEM_STORE_ID_UNREADABLE,

@@ -2,7 +2,7 @@
  * What each kind of problem is called, how severe it is, what pinfs says about it, and what helps.
  * The tables are in problems/. They are constant, so any thread may use them.
  *
- * All texts are templates with these placeholders:
+ * The texts of reports are templates with these placeholders:
  *
  *   {pins}               the fact "pins"; a list has commas, and a peer has its name too
  *   {pins|pin|pins}      the first word if that number is 1, and otherwise the second one
@@ -21,6 +21,7 @@
 
 #include "types/problem.h"
 
+/* tests/lint/kinds.py copies these comments to the manual. */
 enum problem_severity {
 	SEVERITY_NOTICE,  /* The state is intended, or ends by itself. */
 	SEVERITY_WARNING, /* All works, but something is unsafe or will fail. */
@@ -75,6 +76,10 @@ struct problem_type {
 	const char *text;                             /* what is wrong, without advice */
 	struct remedy remedies[PROBLEM_REMEDIES_MAX]; /* An unused one has no text. */
 	const char *page; /* the words on the web page, if they differ from @text */
+	/* tests/lint/kinds.py reads the next two fields from the source, and writes them to "Kinds"
+	 * in docs/problems.md. So they must be plain literals. They are no templates. */
+	const char *meaning; /* one or two sentences with the usual cause, but without remedies */
+	const char *see;     /* a page or section of the manual that helps, or NULL */
 };
 
 /* Returns the row of @kind. */

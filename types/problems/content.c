@@ -26,6 +26,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 			"peers to pin them{end}{if reallocating}; they are being "
 			"reallocated{end}{if declined}; a machine has given up the folder "
 			"{declined}{end}",
+		.meaning = "Some pins or folders are allocated to fewer live peers than their "
+			   "minimum number of copies. Usually a holder is down, or the cluster has "
+			   "too few peers.",
+		.see = "docs/files.md#keep-a-folder-in-two-copies",
 	},
 	[PROBLEM_NO_HOLDER] = {
 		"no_holder", SEVERITY_WARNING,
@@ -33,6 +37,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"was written here",
 		{ { ": ",
 		    "add a machine, or set fuse.on_demand to false in service.json and restart" } },
+		.meaning = "This peer fetches content only on demand (`fuse.on_demand`), and knows "
+			   "no peer that holds copies. So it keeps only what was written on it.",
+		.see = "docs/space.md#choose-the-folders-of-a-machine",
 	},
 	[PROBLEM_HANDOVER_REFUSED] = {
 		"handover_refused", SEVERITY_WARNING,
@@ -43,6 +50,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .page = "add {self:word} to trusted_peers there" },
 		  { ", or ", "check ipfs/kept and write its CIDs to ipfs/release, which {harm}",
 		    DESTROYS("deletes these copies, even if they are the last ones") } },
+		.meaning = "This peer keeps copies that have moved to other peers, because these "
+			   "do not trust it, and so do not confirm that they have them.",
 	},
 	[PROBLEM_HANDOVER_LATE] = {
 		"handover_late", SEVERITY_WARNING,
@@ -52,12 +61,18 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .kind = REMEDY_SHOW_PEERS },
 		  { "; ", "if they do not find the content, check the copies here: {command}",
 		    .command = "echo fast > ipfs/scrub" } },
+		.meaning = "This peer has kept copies for 120 times `pin_recover_interval`, by "
+			   "default a day, because their new holders have not pinned them. Usually "
+			   "these are down, lack space, or cannot fetch the content.",
 	},
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
 		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",
 		{ SEES_SPACE, RAISES_LIMIT, FREES_SPACE,
 		  { ", or ", "write to ipfs/gc, which {harm}", COLLECTS } },
+		.meaning = "Kubo's repository has reached its storage limit, so no further content "
+			   "fits on this peer. The disk itself can still have room.",
+		.see = "docs/space.md#the-limit",
 	},
 	[PROBLEM_PINS_DO_NOT_FIT] = {
 		"pins_do_not_fit", SEVERITY_ERROR,
@@ -65,12 +80,19 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"there is room",
 		{ { NULL, "See what takes the space with `{command}`", SHOWS_SPACE },
 		  { ". ", "To hold no copies here, start with --on-demand" } },
+		.meaning = "This peer has stopped fetching some pins, because their content does "
+			   "not fit within the storage limit or on the disk. It continues when "
+			   "there is room.",
+		.see = "docs/space.md#the-limit",
 	},
 	[PROBLEM_PINS_FAILED] = {
 		"pins_failed", SEVERITY_ERROR,
 		"pins in error: {pins}",
 		{ { "; ", "see status/errors", .kind = REMEDY_SHOW_FAILED_PINS } },
 		.page = "failed pins: {pins}",
+		.meaning = "Kubo has failed to pin or unpin some CIDs on this peer, often because "
+			   "no reachable node has their content. pinfs tries again by itself.",
+		.see = "docs/pins.md#when-a-pin-fails",
 	},
 	[PROBLEM_DISKS_FILLING] = {
 		"disks_filling", SEVERITY_WARNING,
@@ -82,11 +104,19 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { ", or ", "remove pins; see status/summary",
 		    .page = "remove what you do not need",
 		    DESTROYS("deletes their content on all machines") } },
+		.meaning = "At the growth of the last week, the disks of the cluster will be full "
+			   "within 30 days. pinfs reports that only after it has watched them for "
+			   "a day.",
+		.see = "docs/space.md#see-what-fills-the-disk",
 	},
 	[PROBLEM_KUBO_DISK_FAILED] = {
 		"kubo_disk_failed", SEVERITY_ALARM,
 		"the disk of Kubo has failed to write, so this peer pins nothing, and keeps "
 		"changes of files/ in its log: {reason}",
+		.meaning = "Kubo's disk has reported a write error, so recent blocks may be lost. "
+			   "This peer pins and stores nothing until pinfs has read them back "
+			   "intact, or they were removed.",
+		.see = "docs/repair.md#a-disk-that-reports-errors",
 	},
 	[PROBLEM_FILES_MISSING] = {
 		"files_missing", SEVERITY_ALARM,
@@ -117,6 +147,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .page = "otherwise delete these entries in \"Files\", and upload them again if "
 			    "you have a backup. If a folder still lists files, move them out first",
 		    DESTROYS("removes that file or folder on all machines") } },
+		.meaning = "Files of a present folder cannot be read, because a holder has lost "
+			   "their blocks, or no machine has them. Usually a disk is damaged, or "
+			   "the only machine with these files is gone.",
+		.see = "docs/repair.md#missing-files",
 	},
 	[PROBLEM_FILES_AWAITED] = {
 		"files_awaited", SEVERITY_WARNING,
@@ -129,11 +163,18 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { ". ", "If a machine is gone for good, write its name to peers/remove",
 		    .page = "if a machine is gone for good, remove it", .when = "peers",
 		    .kind = REMEDY_SHOW_PEERS } },
+		.meaning = "Files of a present folder have not reached a holder yet, but can still "
+			   "arrive. Usually the machine that wrote them was switched off during "
+			   "the transfer.",
+		.see = "docs/repair.md#missing-files",
 	},
 	[PROBLEM_MORE_FILES_MISSING] = {
 		"more_files_missing", SEVERITY_WARNING,
 		"further names in files/ that lack files: {name_count}",
 		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS } },
+		.meaning = "More than 10 folders have the problem `files_missing` or "
+			   "`files_awaited`. This report counts the rest.",
+		.see = "docs/repair.md#missing-files",
 	},
 	[PROBLEM_EARLIER_FILES_MISSING] = {
 		"earlier_files_missing", SEVERITY_NOTICE,
@@ -143,6 +184,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		{ { ". ",
 		    "If you need that content, start a machine that has it, or run `echo FOLDER > "
 		    "archive/heal` if you have an archive" } },
+		.meaning = "Earlier versions of folders lack content that the present files do not "
+			   "need. The report ends when these versions expire.",
+		.see = "docs/repair.md#missing-files",
 	},
 	[PROBLEM_BLOCKS_DAMAGED] = {
 		"blocks_damaged", SEVERITY_ALARM,
@@ -171,6 +215,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .command = "cut -d ' ' -f 2 status/damaged | " COMMAND_BLOCK_RM,
 		    .when = "unreadable_blocks",
 		    DESTROYS("deletes the damaged blocks, even if no other peer has them") } },
+		.meaning = "A read or a scrub has found blocks in Kubo that are wrong, lost or "
+			   "unreadable, and they are not healed yet. Usually the disk is faulty.",
+		.see = "docs/repair.md#damaged-content",
 	},
 	[PROBLEM_COPIES_DAMAGED] = {
 		"copies_damaged", SEVERITY_ALARM,
@@ -180,12 +227,18 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { "; ",
 		    "start a peer that has a copy, run `echo FOLDER > archive/heal` if you have an "
 		    "archive, or copy the files from a backup with `cp -p`" } },
+		.meaning = "Pins on this peer have failed because of damaged blocks. They do not "
+			   "count as copies until a retry finds them complete.",
+		.see = "docs/repair.md#damaged-content",
 	},
 	[PROBLEM_KUBO_TOO_OLD] = {
 		"kubo_too_old", SEVERITY_WARNING,
 		"this Kubo ({agent}) is older than {oldest}, the oldest supported version, and "
 		"cannot repair every damaged block",
 		{ { ": ", "if the damage stays, upgrade Kubo, and read this report again" } },
+		.meaning = "Kubo has wrong blocks or a failed disk, and is older than the oldest "
+			   "supported version, so it cannot repair every block. An old Kubo "
+			   "without damage causes no report.",
 	},
 	[PROBLEM_SCRUB_FAILED] = {
 		"scrub_failed", SEVERITY_WARNING,
@@ -195,6 +248,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "if API.Authorizations or a proxy limits Kubo's RPC, allow /api/v0/block and "
 		    "/api/v0/dag/get, and otherwise see Kubo's log" },
 		  { "; ", "then scrub again: {command}", .command = "echo 1 > ipfs/scrub" } },
+		.meaning = "A scrub could not check some copies, usually because Kubo or a proxy "
+			   "has refused its calls. The report lasts until a later scrub is "
+			   "complete.",
+		.see = "docs/repair.md#damaged-content",
 	},
 	[PROBLEM_SCRUB_OVERDUE] = {
 		"scrub_overdue", SEVERITY_WARNING,
@@ -203,6 +260,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		{ { ". ", "Leave this machine and its Kubo running" },
 		  { ", or ", "write \"fast\" to ipfs/scrub",
 		    .command = "echo fast > ipfs/scrub", .page = "To speed it up: {command}" } },
+		.meaning = "The present scrub began longer ago than `scrub_interval`, and at least "
+			   "a day ago. Usually the machine is mostly off, or the scrub is too slow "
+			   "for the amount of content.",
+		.see = "docs/repair.md#damaged-content",
 	},
 	[PROBLEM_COLLECTION_WAITS] = {
 		"collection_waits", SEVERITY_NOTICE,
@@ -216,11 +277,18 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .command = "echo 1 > ipfs/gc",
 		    DESTROYS("deletes the content below that block, and this machine's own "
 			     "copies of removed folders") } },
+		.meaning = "A pin on this peer lacks a block that links to others, such as that of "
+			   "a subfolder. Automatic garbage collections wait, because they would "
+			   "delete the intact content below it.",
+		.see = "docs/repair.md#missing-files",
 	},
 	[PROBLEM_COLLECTION_SLOW] = {
 		"collection_slow", SEVERITY_NOTICE,
 		"Kubo has been collecting garbage for {seconds} s, and pins nothing until it "
 		"has finished; pins that wait: {pins}",
+		.meaning = "A garbage collection has run for more than 3 seconds, and pins wait "
+			   "for its end. Kubo reads all pinned content for it, so a large "
+			   "repository takes long.",
 	},
 	[PROBLEM_KUBO_LOST_PINS] = {
 		"kubo_lost_pins", SEVERITY_WARNING,
@@ -232,6 +300,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "Then end this report{if collections_wait}, so that unpinned content is "
 		    "collected again{end}: {command}",
 		    DISMISSES("kubo_lost_pins") } },
+		.meaning = "Pins have vanished from Kubo, usually because its database was damaged "
+			   "or replaced. pinfs restores its own pins, but not those that were made "
+			   "in Kubo directly.",
+		.see = "docs/repair.md#kubo-has-lost-its-pins",
 	},
 	[PROBLEM_COLLECTION_FAILED] = {
 		"collection_failed", SEVERITY_WARNING,
@@ -261,6 +333,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .page = "try again when this machine has checked its copies. If pinfs has not "
 			    "created Kubo's repository, first heal the damaged pins",
 		    .when = "other_cause", COLLECTS } },
+		.meaning = "The last garbage collection has failed, usually because it took too "
+			   "long, Kubo ran out of memory, or a pin lacks a block. The report lasts "
+			   "until the next collection or start.",
+		.see = "docs/space.md#free-the-rest",
 	},
 	[PROBLEM_RESTORE_PARTIAL] = {
 		"restore_partial", SEVERITY_WARNING,
@@ -301,6 +377,11 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 			       "files/{folder:word}",
 		    .when = "earlier",
 		    DESTROYS("removes the present state of that folder") } },
+		.meaning = "A restore has succeeded, but it sets nothing back and reads only one "
+			   "snapshot, so folders or files can still be missing. They have returned "
+			   "only as earlier versions or under another name, or are only in older "
+			   "snapshots.",
+		.see = "docs/restore.md#a-folder-or-a-pin",
 	},
 	[PROBLEM_SAVE_FAILED] = {
 		"save_failed", SEVERITY_WARNING,
@@ -323,6 +404,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .when = "pins_missing" },
 		  { ". ", "If you do not need that backup, end this report with: {command}",
 		    DISMISSES("save_failed") } },
+		.meaning = "The last save to an archive has failed, was interrupted, or lacks "
+			   "content. Usually the disk of the archive is full or gone, or a machine "
+			   "with some of the content is off.",
+		.see = "docs/backup.md#when-a-backup-fails",
 	},
 	[PROBLEM_DAILY_FAILED] = {
 		"daily_failed", SEVERITY_WARNING,
@@ -346,6 +431,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    .when = "unfinished" },
 		  { ". ", "If you no longer use that disk, end this report with: {command}",
 		    DISMISSES("daily_failed") } },
+		.meaning = "A daily backup was not finished: its path was refused, a step such as "
+			   "the check has failed, or pinfs was repeatedly stopped during it.",
+		.see = "docs/backup.md#when-a-backup-fails",
 	},
 	[PROBLEM_BACKUP_LATE] = {
 		"backup_late", SEVERITY_WARNING,
@@ -359,6 +447,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "{if daily}To postpone this report by up to ten days, run{end}{unless daily}If you no "
 		    "longer make backups on this machine, end this report with{end}: {command}",
 		    DISMISSES("backup_late") } },
+		.meaning = "Backups are daily or were regular, but none has been complete for at "
+			   "least 10 days. Usually the disk is not connected, or a timer no longer "
+			   "runs.",
+		.see = "docs/backup.md#when-a-backup-fails",
 	},
 	[PROBLEM_ARCHIVE_DAMAGED] = {
 		"archive_damaged", SEVERITY_ERROR,
@@ -369,6 +461,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "if there are none. Until then, no space is freed in that archive" },
 		  { ". ", "If you no longer use that archive, end this report with: {command}",
 		    DISMISSES("archive_damaged") } },
+		.meaning = "A check or a prune has found damage in an archive, so some snapshots "
+			   "may not be restored completely. The report lasts until one of the two "
+			   "passes for that whole archive.",
+		.see = "docs/backup.md#check-an-archive",
 	},
 };
 /* clang-format on */

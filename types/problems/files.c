@@ -11,6 +11,9 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		  { ". ",
 		    "Then remove the folder with the whole list and the damaged files: {path}",
 		    DESTROYS("deletes what is left of the lost changes") } },
+		.meaning = "The log with the changes in `files/` that were not stored yet was "
+			   "damaged, so some of them are lost. Stored versions are not affected.",
+		.see = "docs/repair.md#a-damaged-pinset-or-log",
 	},
 	[PROBLEM_FOLLOWER_HAS_CHANGES] = {
 		"follower_has_changes", SEVERITY_ERROR,
@@ -22,24 +25,42 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    "start pinfs: {command}",
 		    .command = "mv {log:word} {discarded_log:word}",
 		    DESTROYS("discards the changes of this peer that are not stored") } },
+		.meaning = "This peer is a follower, which cannot pin, but has changes in `files/` "
+			   "that are not stored. Usually they date from before it became a "
+			   "follower.",
+		.see = "docs/machines.md#a-follower",
 	},
 	[PROBLEM_LOG_FAILED] = {
 		"log_failed", SEVERITY_ERROR,
 		"{reason}",
+		.meaning = "The peer could not load all of the log with the changes in `files/` "
+			   "that are not stored yet. So `files/` is read-only, and lacks some or "
+			   "all of these changes.",
+		.see = "docs/repair.md#a-disk-that-reports-errors",
 	},
 	[PROBLEM_CHANGES_UNCONVERTED] = {
 		"changes_unconverted", SEVERITY_ERROR,
 		"{reason}",
+		.meaning = "An earlier release has left changes in `files/` that were not stored, "
+			   "and pinfs could not convert them to its present format. The folder "
+			   "lacks them meanwhile.",
 	},
 	[PROBLEM_CHANGES_OFFLINE] = {
 		"changes_offline", SEVERITY_WARNING,
 		"{reason}",
+		.meaning = "The peer runs offline or read-only, and has changes in `files/` that "
+			   "are not stored. They are only in its data folder, and in no saved pin "
+			   "list.",
+		.see = "docs/repair.md#a-peer-that-does-not-start",
 	},
 	[PROBLEM_FOLDER_UNSTORED] = {
 		"folder_unstored", SEVERITY_ERROR,
 		"files/{name} cannot be stored in the cluster, so its changes are only on this "
 		"peer, which retries: {reason}",
 		{ SEES_SPACE_IF_LACKING },
+		.meaning = "The changes of a folder could not be stored for a minute, so they are "
+			   "only on this peer, which keeps trying. Usually Kubo is down, or lacks "
+			   "space.",
 	},
 	[PROBLEM_FILE_UNFINISHED] = {
 		"file_unfinished", SEVERITY_ERROR,
@@ -47,11 +68,16 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		{ { ": ", "write it again, store it as it is with touch",
 		    .page = "write it again, or store it as it is with touch" },
 		  { ", or ", "remove it", DESTROYS("deletes what was written to that file") } },
+		.meaning = "A file may be incomplete, usually because a write has failed, or pinfs "
+			   "has ended before the file was closed. Its changes are not stored, and "
+			   "`sync` fails meanwhile.",
 	},
 	[PROBLEM_MORE_UNSTORED] = {
 		"more_unstored", SEVERITY_ERROR,
 		"{name_count} more names in files/ cannot be stored in the cluster",
 		{ { "; ", "see status/files" } },
+		.meaning = "More than 10 folders or files have the problem `folder_unstored` or "
+			   "`file_unfinished`. This report counts the rest.",
 	},
 	[PROBLEM_FOLDER_UNWANTED] = {
 		"folder_unwanted", SEVERITY_WARNING,
@@ -61,6 +87,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    .command = "echo yes {spelling:word} > status/keep", .kind = REMEDY_KEEP } },
 		.page = "no machine is meant to keep {name}, so its copies stay where they are, "
 			"and no machine fetches its changes",
+		.meaning = "No machine has chosen to keep a folder, for example because all gave "
+			   "it up while they were apart. Its copies stay where they are, but get "
+			   "no later changes.",
+		.see = "docs/space.md#choose-the-folders-of-a-machine",
 	},
 	[PROBLEM_NAMES_REMOVED] = {
 		"names_removed", SEVERITY_ALARM,
@@ -76,6 +106,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    .kind = REMEDY_RESTORE_REMOVED } },
 		.page = "{name_count} folders or files were removed since {time}, and can be "
 			"brought back until their earlier versions expire",
+		.meaning = "More than 100 names directly in `files/` were removed in quick "
+			   "succession, or more than two that were over a tenth of all. They "
+			   "remain as earlier versions, and the report lasts for a day.",
+		.see = "docs/files.md#get-back-a-removed-folder",
 	},
 	[PROBLEM_FOLDERS_VANISHED] = {
 		"folders_vanished", SEVERITY_ALARM,
@@ -95,6 +129,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		.page = "{name_count} {name_count|folder has|folders have} vanished without "
 			"earlier versions: {names}{if more} and others{end}. This machine keeps "
 			"its own copy from {time} for {days} days, unless you free up space here",
+		.meaning = "More than two of this peer's folders, or all of them, have left the "
+			   "pin list without earlier versions, as after `rm pins/*` or an import. "
+			   "Its local history still has them, and the report lasts for a day.",
+		.see = "docs/restore.md#set-all-folders-back-in-time",
 	},
 	[PROBLEM_VERSION_NOT_RETURNED] = {
 		"version_not_returned", SEVERITY_ALARM,
@@ -112,6 +150,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		.page = "{name} had a version before this machine was reset that no other machine "
 			"has sent back{if more}, and so had {more} more folders{end}. This machine "
 			"keeps it for {days} days from the reset, unless you free up space here",
+		.meaning = "This peer had a version of a folder before it was reset, and no other "
+			   "peer has sent it back. Usually that version had not reached them, so "
+			   "only this peer's local history has it.",
+		.see = "docs/pins.md#reset-a-machine",
 	},
 	[PROBLEM_VERSION_KEPT] = {
 		"version_kept", SEVERITY_WARNING,
@@ -126,6 +168,9 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    .page = "To give up the kept version: {command}",
 		    .command = "echo {cid} > ipfs/release",
 		    DESTROYS("deletes the files that only this version has") } },
+		.meaning = "This peer keeps a version of a folder beyond its expiry, because it "
+			   "may have files that are missing from the present one.",
+		.see = "docs/repair.md#missing-files",
 	},
 	/* service.json has the secret, so the first command keeps the mode and owner of that file. */
 	[PROBLEM_VERSIONS_APART] = {
@@ -148,11 +193,17 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 			       "{version:word}{end}",
 		    DESTROYS("removes {version} from all machines, with the changes that only "
 			     "it has") } },
+		.meaning = "A name in `files/` has several present versions that cannot be merged, "
+			   "or have stayed unmerged for 5 minutes. Usually `fuse.merge` is off, "
+			   "content is missing, or they began as different folders.",
+		.see = "docs/files.md#resolve-a-conflict",
 	},
 	[PROBLEM_MORE_VERSIONS_APART] = {
 		"more_versions_apart", SEVERITY_ERROR,
 		"{name_count} more names in files/ have versions that stay apart",
 		{ { "; ", "list them with {command}", .command = "ls -d files/*~????????" } },
+		.meaning = "More than 20 names have the problem `versions_apart`. This report "
+			   "counts the rest.",
 	},
 	[PROBLEM_VERSIONS_EVICTED] = {
 		"versions_evicted", SEVERITY_WARNING,
@@ -165,6 +216,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    "{removed_versions} removed versions, of at most {removed_mb} MB, that only "
 		    "files/~versions of this machine still shows{end}",
 		    COLLECTS } },
+		.meaning = "Less than a twentieth of Kubo's space is free, so earlier versions and "
+			   "the local history end before their time. Present files are not "
+			   "affected.",
+		.see = "docs/space.md#see-what-fills-the-disk",
 	},
 };
 /* clang-format on */

@@ -12,6 +12,9 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    "Connect and mount that disk. A Kubo that pinfs has started then continues by "
 		    "itself; restart any other one" },
 		  { ". ", "If the repository is gone for good, see docs/repair.md#a-missing-disk" } },
+		.meaning = "Kubo's repository is no longer in its place, or is a link to nowhere. "
+			   "Usually its disk is not connected or not mounted.",
+		.see = "docs/repair.md#a-missing-disk",
 	},
 	[PROBLEM_KUBO_DOWN] = {
 		"kubo_down", SEVERITY_ERROR,
@@ -36,17 +39,28 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    .command = "rm {memory:word} && {@kubo}", .when = "awaited" } },
 		.page = "Kubo does not answer. It stores the content. The error since {time} "
 			"is: {error}",
+		.meaning = "Kubo does not answer, so this peer pins nothing, and its copies do not "
+			   "count. Usually Kubo is not running, has failed to start, or listens at "
+			   "another address.",
+		.see = "docs/installing.md#kubo",
 	},
 	[PROBLEM_KUBO_HANGS] = {
 		"kubo_hangs", SEVERITY_ERROR,
 		"Kubo has left a request unanswered for {seconds} s, so the copies on this peer "
 		"do not count",
 		{ { ": ", "if that lasts, check its disk, and restart Kubo" } },
+		.meaning = "Kubo has left a simple request unanswered for at least 10 seconds, so "
+			   "the copies on this peer do not count. Usually its machine is "
+			   "overloaded, or its disk does not respond.",
 	},
 	[PROBLEM_KUBO_UNREADABLE] = {
 		"kubo_unreadable", SEVERITY_ALARM,
 		"Kubo cannot read its repository, so the copies on this peer do not count: {error}",
 		{ { "; ", "check that its disk works and is mounted, and then restart Kubo" } },
+		.meaning = "Kubo answers, but cannot read its repository, so the copies on this "
+			   "peer do not count. Usually its disk has failed, or was removed while "
+			   "Kubo ran.",
+		.see = "docs/repair.md#a-missing-disk",
 	},
 	[PROBLEM_KUBO_SIZE_UNKNOWN] = {
 		"kubo_size_unknown", SEVERITY_ERROR,
@@ -55,6 +69,10 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		{ { ". ",
 		    "Check that Datastore.StorageMax in Kubo's configuration is a size such as "
 		    "\"100GB\", and that pinfs may call repo/stat. Then restart Kubo" } },
+		.meaning = "Kubo has failed to report the size of its repository for at least 10 "
+			   "seconds, so pinfs cannot tell what fits. Usually "
+			   "`Datastore.StorageMax` is invalid, or Kubo forbids that call.",
+		.see = "docs/space.md#the-limit",
 	},
 	[PROBLEM_KUBO_DISK_FULL] = {
 		"kubo_disk_full", SEVERITY_ERROR,
@@ -65,6 +83,9 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    "Free space on that disk, then restart Kubo, which may not write before; "
 		    "the pins are retried. A Kubo that pinfs has started restarts by itself" },
 		  FREES_SPACE },
+		.meaning = "Kubo has failed to write, because its disk has no space or no inodes "
+			   "left. Pins fail meanwhile.",
+		.see = "docs/space.md#see-what-fills-the-disk",
 	},
 	[PROBLEM_KUBO_PINS_DAMAGED] = {
 		"kubo_pins_damaged", SEVERITY_ERROR,
@@ -83,6 +104,10 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    .command = "mv -T --backup=numbered {folder:word} {folder:word}.damaged",
 		    DESTROYS("removes the pins and MFS files that were made in Kubo directly"),
 		    .when = "manual", .unless = "pinset_missing" } },
+		.meaning = "The database in which Kubo keeps its pins is corrupt, usually after a "
+			   "fault of the disk. pinfs can rebuild the pins of the cluster from its "
+			   "own pin list.",
+		.see = "docs/repair.md#kubo-has-lost-its-pins",
 	},
 	[PROBLEM_KUBO_CHANGED] = {
 		"kubo_changed", SEVERITY_WARNING,
@@ -90,6 +115,10 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		"{replaced}. pinfs fills the new Kubo with what other peers have",
 		{ { ". ", "If that is a mistake, stop the new Kubo, and start the former one" },
 		  { ". ", "Otherwise, end this report with: {command}", DISMISSES("kubo_changed") } },
+		.meaning = "The Kubo that answers has another ID than the one with the content of "
+			   "this peer, so pinfs fetches its copies again. Usually the repository "
+			   "is new, or another Kubo has taken the port.",
+		.see = "docs/installing.md#which-kubo-a-peer-uses",
 	},
 	[PROBLEM_KUBO_OF_OTHER_USER] = {
 		"kubo_of_other_user", SEVERITY_WARNING,
@@ -100,6 +129,10 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    .command = "rm {memory:word} && {@kubo}" },
 		  { ". ", "If you trust that user, end this report with: {command}",
 		    DISMISSES("kubo_of_other_user") } },
+		.meaning = "This peer uses a Kubo that runs under the account of another person, "
+			   "who can read and delete its content. The account of a service does not "
+			   "cause this report.",
+		.see = "docs/installing.md#which-kubo-a-peer-uses",
 	},
 };
 /* clang-format on */

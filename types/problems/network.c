@@ -29,6 +29,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"cluster.secret is empty: any machine that can reach this peer can join the "
 		"cluster",
 		{ { "; ", "set the same secret in service.json on every peer" } },
+		.meaning = "The configuration has no `cluster.secret`, so any machine that reaches "
+			   "this peer can connect to it.",
+		.see = "docs/machines.md#change-the-cluster-secret",
 	},
 	[PROBLEM_NOT_TRUSTED] = {
 		"not_trusted", SEVERITY_ERROR,
@@ -39,6 +42,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "restart them",
 		    .page = "add {self:word} to consensus.crdt.trusted_peers in service.json "
 			    "there, and restart them" } },
+		.meaning = "In crdt mode, other peers ignore the changes of this peer, because "
+			   "their `trusted_peers` lacks it. Usually this peer was added later, or "
+			   "has a new identity.",
 	},
 	[PROBLEM_REMOVED_PEER_TRUSTED] = {
 		"removed_peer_trusted", SEVERITY_WARNING,
@@ -48,11 +54,19 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "consensus.crdt.trusted_peers without it, on all peers (\"Shut out a "
 		    "machine\" in docs/machines.md)" },
 		  { ". ", "This peer now knows no other one: " ADD_ADDRESS, .when = "alone" } },
+		.meaning = "A removed peer can still change pins, because it knows the secret and "
+			   "is still trusted. The report lasts while that peer is up, and "
+			   "otherwise for up to an hour after the removal.",
+		.see = "docs/machines.md#shut-out-a-machine",
 	},
 	[PROBLEM_NOT_LISTENING] = {
 		"not_listening", SEVERITY_ERROR,
 		"not listening on any address: other peers cannot connect to this one",
 		{ { "; ", "correct cluster.listen_multiaddress" } },
+		.meaning = "This peer has no address at which others can connect to it, and lacks "
+			   "a connection to some or all of them. Usually "
+			   "`cluster.listen_multiaddress` has no usable TCP address.",
+		.see = "docs/machines.md#ports-and-firewalls",
 	},
 	[PROBLEM_PEER_SECRET_DIFFERS] = {
 		"peer_secret_differs", SEVERITY_WARNING,
@@ -64,12 +78,21 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		  { ". ",
 		    "If you have changed the secret to shut that peer out, write its ID to "
 		    "peers/remove instead; see docs/machines.md" } },
+		.meaning = "The address of a known peer has answered with another secret within "
+			   "the last hour, usually because one of the two has missed a change of "
+			   "the secret. That proves no identity: a peer of another cluster at that "
+			   "address causes it too.",
+		.see = "docs/machines.md#change-the-cluster-secret",
 	},
 	[PROBLEM_SECRETS_DIFFER] = {
 		"secrets_differ", SEVERITY_ERROR,
 		"connections failed, probably because the secrets differ: {connections} since "
 		"the start, the last one at {time}",
 		{ { "; ", "compare cluster.secret, unless another cluster runs in this network" } },
+		.meaning = "This peer is connected to no other one, and a connection has failed "
+			   "within the last 10 minutes as it does with a wrong secret. A peer of "
+			   "another cluster in the same network causes that too.",
+		.see = "docs/machines.md#change-the-cluster-secret",
 	},
 	[PROBLEM_NOT_CONNECTED] = {
 		"not_connected", SEVERITY_ERROR,
@@ -80,6 +103,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "unreached}, and that no firewall blocks {unreached}{end}{if more} and the "
 		    "others in peers/list{end}" },
 		  { "; ", ADD_ADDRESS, .unless = "raft" } },
+		.meaning = "This peer knows other trusted peers, but is connected to none of them. "
+			   "Usually they are off, this machine has no network, or a firewall "
+			   "blocks the port.",
+		.see = "docs/machines.md#ports-and-firewalls",
 	},
 	[PROBLEM_IDENTITY_CLONED] = {
 		"identity_cloned", SEVERITY_ERROR,
@@ -88,12 +115,16 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ",
 		    "on one of them stop pinfs, remove identity.json, run {@pinfs} --init, and "
 		    "start it again" } },
+		.meaning = "Two running peers have the same peer ID, so the cluster cannot tell "
+			   "them apart. Usually a machine or its configuration folder was copied.",
 	},
 	[PROBLEM_PEER_WITHOUT_TCP] = {
 		"peer_without_tcp", SEVERITY_ERROR,
 		"peer {peer} cannot be dialled: it announces no plain TCP address, only others "
 		"such as WebSocket",
 		{ { "; ", "add a /tcp address to its cluster.listen_multiaddress" } },
+		.meaning = "Another peer is not connected, and announces only addresses that pinfs "
+			   "cannot dial, such as WebSocket ones. pinfs needs a plain TCP address.",
 	},
 	[PROBLEM_BEHIND_NAT] = {
 		"behind_nat", SEVERITY_ERROR,
@@ -101,6 +132,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ",
 		    "forward the TCP port on the router, and set cluster.announce_multiaddress "
 		    "to {address}" } },
+		.meaning = "This peer is behind a router with NAT, and has no connection to "
+			   "another running peer. Peers outside its network cannot dial it.",
+		.see = "docs/machines.md#machines-behind-nat",
 	},
 	[PROBLEM_NOT_SUBSCRIBED] = {
 		"not_subscribed", SEVERITY_ERROR,
@@ -109,29 +143,46 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { "; ",
 		    "check that all peers use crdt with the same consensus.crdt.cluster_name, "
 		    "and that no other running peer has this peer's identity (a cloned machine)" } },
+		.meaning = "In crdt mode, trusted peers are connected, but none of them exchanges "
+			   "changes with this one. Usually `consensus.crdt.cluster_name` differs, "
+			   "or they use raft.",
 	},
 	[PROBLEM_PING_EXPIRED] = {
 		"ping_expired", SEVERITY_WARNING,
 		"peer {peer} counts as down: its ping received at {time} had expired {seconds} "
 		"s earlier, because it was delayed or that peer's clock is behind",
+		.meaning = "The ping of another peer had already expired when it arrived, so that "
+			   "peer counts as down. Its clock is behind that of this peer, or the "
+			   "network has delayed the ping.",
 	},
 	[PROBLEM_PING_TOO_LONG] = {
 		"ping_too_long", SEVERITY_WARNING,
 		"a failure of peer {peer} would be noticed late: its ping received at {time} is "
 		"valid for {seconds} s, because that peer's clock is ahead or its "
 		"monitor_ping_interval is much longer than here",
+		.meaning = "The ping of another peer is valid for minutes, so a failure of that "
+			   "peer would be noticed late. Its clock is ahead, or its "
+			   "`monitor_ping_interval` is much longer than here.",
 	},
 	[PROBLEM_CLOCK_AHEAD] = {
 		"clock_ahead", SEVERITY_WARNING,
 		"this peer's clock is {seconds} s ahead of the other peers' clocks, which "
 		"decide when pins expire",
 		{ { "; ", "correct the clock that is wrong" } },
+		.meaning = "The clock of this peer is ahead of the clocks of the other peers. "
+			   "pinfs lets pins and versions expire by their time, so that they do not "
+			   "end early.",
+		.see = "docs/repair.md#a-wrong-date",
 	},
 	[PROBLEM_KUBO_SHARED] = {
 		"kubo_shared", SEVERITY_WARNING,
 		"peer {peer} uses the same Kubo as this peer, so what both pin is stored only "
 		"once",
 		{ { "; ", "give each peer its own Kubo (node_multiaddress)" } },
+		.meaning = "Another peer uses the same Kubo as this one, so their two copies of a "
+			   "pin are really one. Usually both run on one machine, with the default "
+			   "address of Kubo.",
+		.see = "docs/installing.md#which-kubo-a-peer-uses",
 	},
 	[PROBLEM_KUBO_SHARDING_DIFFERS] = {
 		"kubo_sharding_differs", SEVERITY_WARNING,
@@ -139,6 +190,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { "; ",
 		    "set Import.UnixFSHAMTDirectorySizeThreshold and "
 		    "UnixFSHAMTDirectorySizeEstimation alike (there: {there}; here: {here})" } },
+		.meaning = "The Kubo of another peer has other settings for splitting large "
+			   "folders into blocks. So the two can give the same folder different "
+			   "CIDs.",
 	},
 	[PROBLEM_KUBO_WITHOUT_KEY] = {
 		"kubo_without_key", SEVERITY_ERROR,
@@ -147,6 +201,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { ": ", "stop that Kubo, and start it with: {command}", .command = "{@kubo}",
 		    .when = "own_kubo" },
 		  { COPY_KEY } },
+		.meaning = "The cluster is private, but this peer's Kubo runs without the key, so "
+			   "any IPFS node can read its content. Usually pinfs has not set up that "
+			   "Kubo, or Kubo has started before it got the key.",
+		.see = "docs/installing.md#who-can-read-the-content",
 	},
 	[PROBLEM_KUBO_KEY_REVOKED] = {
 		"kubo_key_revoked", SEVERITY_ERROR,
@@ -154,6 +212,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"so machines that were shut out can still read its content",
 		{ { MAKE_PRIVATE },
 		  { COPY_KEY } },
+		.meaning = "The cluster secret has changed, but this peer's Kubo still runs with "
+			   "the key of an earlier secret. So a machine that was shut out can still "
+			   "read its content.",
+		.see = "docs/installing.md#a-kubo-that-pinfs-has-not-set-up",
 	},
 	[PROBLEM_KUBO_KEY_DIFFERS] = {
 		"kubo_key_differs", SEVERITY_ERROR,
@@ -161,6 +223,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"it exchanges no content with the peers that have that one",
 		{ { MAKE_PRIVATE },
 		  { COPY_KEY } },
+		.meaning = "This peer's Kubo runs with a `swarm.key` that does not belong to the "
+			   "cluster secret. It exchanges no content with the Kubos that have the "
+			   "key of the cluster.",
+		.see = "docs/installing.md#who-can-read-the-content",
 	},
 	[PROBLEM_PEER_LACKS_KEY] = {
 		"peer_lacks_key", SEVERITY_ERROR,
@@ -172,6 +238,11 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    RESTART_WITH_KEY },
 		  { "; ", "if pinfs has created that repository, run there instead: {@private}",
 		    .when = "derived_key" } },
+		.meaning = "This peer's Kubo is private, and that of another peer has no key or "
+			   "another one, so the two exchange no content. If that peer does not "
+			   "report its key, like `ipfs-cluster-service`, pinfs infers the cause "
+			   "from the missing connection.",
+		.see = "docs/installing.md#a-kubo-that-pinfs-has-not-set-up",
 	},
 	[PROBLEM_PEER_IS_PRIVATE] = {
 		"peer_is_private", SEVERITY_ERROR,
@@ -188,6 +259,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    .when = "other_kubo", .unless = "other_key" },
 		  { "; ", "to open the cluster instead, which {harm}, run there: {@public}",
 		    .unless = "other_key", PUBLISHES } },
+		.meaning = "The Kubo of another peer is private, and that of this peer lacks the "
+			   "key, so the two exchange no content.",
+		.see = "docs/installing.md#who-can-read-the-content",
 	},
 	[PROBLEM_CONTENT_OUTSIDE] = {
 		"content_outside", SEVERITY_WARNING,
@@ -201,6 +275,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    .command = "{@public}", PUBLISHES } },
 		.page = "pins wait for content that no peer sends; the cluster is private, so "
 			"Kubo fetches nothing from other nodes, not even from origins",
+		.meaning = "A pin receives no content, and the private Kubo of this peer fetches "
+			   "only from nodes that have its key. Usually the CID comes from the "
+			   "public IPFS network, or the peer with the content is off.",
+		.see = "docs/installing.md#who-can-read-the-content",
 	},
 	[PROBLEM_PEER_PORT_CLOSED] = {
 		"peer_port_closed", SEVERITY_ERROR,
@@ -211,6 +289,9 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "NAT, forward the port on the router of one, and add the address of that "
 		    "router to its cluster.announce_multiaddress" },
 		  { SET_RELAY } },
+		.meaning = "Two running peers have no connection, neither directly nor through a "
+			   "relay. Usually a firewall blocks the port, or both are behind NAT.",
+		.see = "docs/machines.md#ports-and-firewalls",
 	},
 	[PROBLEM_KUBO_PORT_CLOSED] = {
 		"kubo_port_closed", SEVERITY_ERROR,
@@ -227,11 +308,17 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "tunnel replaces the port only if both peers run pinfs, trust each other, "
 		    "and share the loopback interface with their Kubos",
 		    .when = "no_tunnel" } },
+		.meaning = "The Kubos of two running peers have no connection, neither directly "
+			   "nor through a tunnel, so they exchange no content. Usually a firewall "
+			   "or NAT blocks Kubo's port.",
+		.see = "docs/machines.md#ports-and-firewalls",
 	},
 	[PROBLEM_MORE_PORTS_CLOSED] = {
 		"more_ports_closed", SEVERITY_ERROR,
 		"further connections between peers that fail: {connections}",
 		{ { "; ", "see peers/list", .kind = REMEDY_SHOW_PEERS } },
+		.meaning = "More than 8 connections have the problem `peer_port_closed` or "
+			   "`kubo_port_closed`. This report counts the rest.",
 	},
 };
 /* clang-format on */

@@ -27,6 +27,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ", or ", "give up the missing pins, and run: {command}",
 		    .command = "rm {store_id:word}", .when = "store_id", .unless = "copy",
 		    DESTROYS("gives up the pins that only the missing pinset has") } },
+		.meaning = "The peer has found a new store in place of the one with its pin list, "
+			   "so it refuses changes. Usually the disk with the data folder is not "
+			   "mounted, or that folder was deleted.",
+		.see = "docs/repair.md#a-data-disk-that-is-not-mounted",
 	},
 	[PROBLEM_STORE_ID_UNREADABLE] = {
 		"store_id_unreadable", SEVERITY_ERROR,
@@ -35,6 +39,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ". ", "Check the disk and the rights, and start pinfs again" },
 		  { ". ", "If {folder} has the right pinset, first run: {command}",
 		    .command = "rm {store_id:word}" } },
+		.meaning = "The file `store-id` is damaged or unreadable. The peer cannot tell "
+			   "whether its store is the right one, so it treats its pin list as "
+			   "missing.",
+		.see = "docs/repair.md#a-disk-that-reports-errors",
 	},
 	/* Other peers get this text as an error, and rely on its first four words. */
 	[PROBLEM_PINSET_AWAITED] = {
@@ -50,11 +58,16 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ". ", "To begin with the pins that are here, run: {command}",
 		    .command = "rm {store_id:word}", .when = "store_id",
 		    .unless = "blocks_left" } },
+		.meaning = "The peer is new or was emptied, and has not received the pins of the "
+			   "other peers yet. That lasts while these are off or unreachable.",
 	},
 	[PROBLEM_CATCHING_UP] = {
 		"catching_up", SEVERITY_NOTICE,
 		"catching up with the other peers: up to about {blocks_left} blocks of the "
 		"history are left, and {blocks_merged} were merged since the start",
+		.meaning = "In crdt mode, the peer is still fetching at least 100 blocks of the "
+			   "change log, usually because it was off. Its pin list lacks these "
+			   "changes meanwhile.",
 	},
 	[PROBLEM_STORE_DAMAGED] = {
 		"store_damaged", SEVERITY_ALARM,
@@ -63,6 +76,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ". ", "Check the pins and the disk" },
 		  { ", ", "then delete this file, which {harm}",
 		    DESTROYS("discards any later changes that are still in it") } },
+		.meaning = "The file `data.mdb` with the pin list was damaged, so the peer has "
+			   "continued with `store-copy`, or with an empty pin list. The report "
+			   "lasts while `data.mdb.damaged` exists.",
+		.see = "docs/repair.md#a-damaged-pinset-or-log",
 	},
 	[PROBLEM_PINSET_DAMAGED] = {
 		"pinset_damaged", SEVERITY_ALARM,
@@ -86,6 +103,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    .when = "needs_copy" },
 		  { ". ", "To do without the lost pins, end this report with: {command}",
 		    DISMISSES("pinset_damaged"), .when = "lost" } },
+		.meaning = "Single pins in `data.mdb` are damaged, usually by a faulty disk or "
+			   "faulty memory. Either pinfs has found no intact copy of them, or it "
+			   "cannot write the repair.",
+		.see = "docs/repair.md#a-damaged-pinset-or-log",
 	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,
@@ -98,6 +119,9 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    "docs/repair.md describes" },
 		  { ". ", "When you have checked the pins, end this report with: {command}",
 		    DISMISSES("pinset_went_back") } },
+		.meaning = "The peer has started from `store-copy`, usually because its store was "
+			   "damaged. That copy can lack the latest changes of pins and folders.",
+		.see = "docs/repair.md#a-damaged-pinset-or-log",
 	},
 	[PROBLEM_STATE_FILE_DAMAGED] = {
 		"state_file_damaged", SEVERITY_WARNING,
@@ -107,6 +131,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ". ", "Then delete the former file, which ends this report: {command}",
 		    .command = "rm -r {path:word}",
 		    DESTROYS("deletes what is left of that file") } },
+		.meaning = "A small file of pinfs, such as the list of daily backups, was invalid "
+			   "or unreadable. pinfs has renamed it, and has kept only its valid "
+			   "entries.",
+		.see = "docs/repair.md#a-damaged-state-file",
 	},
 	[PROBLEM_STORE_COPY_FAILED] = {
 		"store_copy_failed", SEVERITY_WARNING,
@@ -115,6 +143,8 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ": ", "make room on that disk; pinfs keeps trying", .when = "lacks_space" },
 		  { ": ", "see the log, and check the folder and its disk; pinfs keeps trying",
 		    .unless = "lacks_space" } },
+		.meaning = "The peer cannot update `store-copy`, the spare copy of its pin list. "
+			   "Usually the disk with the configuration folder is full or read-only.",
 	},
 	[PROBLEM_REPOSITORY_DUMP_FAILED] = {
 		"repository_dump_failed", SEVERITY_WARNING,
@@ -124,11 +154,18 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  SEES_SPACE_IF_LACKING,
 		  { ": ", "see the log, and check the folder and its disk; pinfs keeps trying",
 		    .unless = "lacks_space" } },
+		.meaning = "The peer cannot update the saved pin list in Kubo's repository, which "
+			   "helps if the configuration folder is lost. Usually Kubo's disk is "
+			   "full.",
+		.see = "docs/repair.md#the-configuration-folder-is-lost",
 	},
 	[PROBLEM_HTTP_NOT_LISTENING] = {
 		"http_not_listening", SEVERITY_ERROR,
 		"{section} cannot listen on {address}: {reason}; retrying every {seconds} "
 		"seconds",
+		.meaning = "An HTTP interface cannot listen on one of its addresses. Usually "
+			   "another program, such as a second peer, has that port.",
+		.see = "docs/http.md#configure-addresses",
 	},
 	[PROBLEM_HTTP_WITHOUT_PASSWORD] = {
 		"http_without_password", SEVERITY_WARNING,
@@ -136,26 +173,42 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"no password",
 		{ { ": ",
 		    "{unless proxy}set basic_auth_credentials, or {end}listen on 127.0.0.1" } },
+		.meaning = "Other machines can reach an HTTP interface that asks for no password, "
+			   "so they can use it. The IPFS proxy has no password at all.",
+		.see = "docs/http.md#secure-it",
 	},
 	[PROBLEM_HTTP_WITHOUT_TLS] = {
 		"http_without_tls", SEVERITY_WARNING,
 		"{section} listens on {address}, which other machines can reach, and receives "
 		"passwords without encryption",
 		{ { ": ", "set ssl_cert_file and ssl_key_file, or listen on 127.0.0.1" } },
+		.meaning = "Other machines can reach an HTTP interface that has passwords but no "
+			   "certificate, so the passwords cross the network unencrypted.",
+		.see = "docs/http.md#secure-it",
 	},
 	[PROBLEM_HTTP_USERS_UNKNOWN] = {
 		"http_users_unknown", SEVERITY_ERROR,
 		"{section} refuses clients without a password, because the kernel does not tell "
 		"who they are",
 		{ { ": ", "load its module tcp_diag, or set basic_auth_credentials" } },
+		.meaning = "An HTTP interface without a password has to know which local user "
+			   "connects, but the kernel does not tell it. Usually the kernel module "
+			   "`tcp_diag` is missing.",
+		.see = "docs/http.md#without-a-password",
 	},
 	[PROBLEM_OFFLINE] = {
 		"offline", SEVERITY_NOTICE,
 		"offline (option offline): this peer contacts neither Kubo nor other peers",
+		.meaning = "The peer was started with `-o offline`, so it contacts neither Kubo "
+			   "nor other peers.",
+		.see = "docs/repair.md#a-peer-that-does-not-start",
 	},
 	[PROBLEM_CHANGES_BLOCKED] = {
 		"changes_blocked", SEVERITY_ERROR,
 		"pins cannot be changed: {reason}",
+		.meaning = "In raft mode, this peer cannot change pins at present. Usually it "
+			   "knows no leader, belongs to no cluster yet, or lacks disk space.",
+		.see = "docs/raft.md",
 	},
 	[PROBLEM_REMOVAL_REFUSED] = {
 		"removal_refused", SEVERITY_WARNING,
@@ -167,14 +220,24 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    DESTROYS("lets any program remove up to {allowance} pins from all machines") } },
 		.page = "a mass removal was refused: {removed} of {pins} pins already removed "
 			"in this burst, {requested} more requested, the limit is {limit}",
+		.meaning = "Within the last minute, the mass-removal limit has stopped a command "
+			   "or program that tried to remove many pins. The pins that it had "
+			   "removed before stay removed.",
+		.see = "docs/pins.md#remove-many-pins",
 	},
 	[PROBLEM_TAKEOVER_FAILED] = {
 		"takeover_failed", SEVERITY_ERROR,
 		"could not take over the pins of ipfs-cluster-service: {reason}; retrying",
+		.meaning = "In raft mode, this peer could not start the new cluster with the pins "
+			   "of `ipfs-cluster-service`. It keeps trying.",
+		.see = "docs/replacing.md#replacing-go-peers-in-raft-mode",
 	},
 	[PROBLEM_TAKEOVER_RUNNING] = {
 		"takeover_running", SEVERITY_NOTICE,
 		"peer {peer} is taking over the pins of ipfs-cluster-service",
+		.meaning = "All peers of a former raft cluster of `ipfs-cluster-service` run pinfs "
+			   "now. The one with the latest changes is starting the new cluster.",
+		.see = "docs/replacing.md#replacing-go-peers-in-raft-mode",
 	},
 	[PROBLEM_TAKEOVER_WAITING] = {
 		"takeover_waiting", SEVERITY_ERROR,
@@ -192,6 +255,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    "state/import; the others then join it. That {harm}",
 		    .unless = "latest_peer",
 		    DESTROYS("discards the changes that only the lost peers have") } },
+		.meaning = "This peer has replaced `ipfs-cluster-service` in raft mode, and waits "
+			   "for the other peers of that cluster, which may have later changes. "
+			   "Usually one does not run pinfs yet.",
+		.see = "docs/replacing.md#replacing-go-peers-in-raft-mode",
 	},
 	[PROBLEM_RAFT_WITHOUT_CLUSTER] = {
 		"raft_without_cluster", SEVERITY_ERROR,
@@ -202,6 +269,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    .command = "touch {path:word}",
 		    DESTROYS("gives up all pins that are not here") } },
 		.page = "this peer belongs to no raft cluster",
+		.meaning = "In raft mode, this peer belongs to no cluster, for example because its "
+			   "raft log was lost. It could start a new one, but waits for you to "
+			   "decide that.",
+		.see = "docs/raft.md",
 	},
 	[PROBLEM_RAFT_QUORUM_LOST] = {
 		"raft_quorum_lost", SEVERITY_ERROR,
@@ -215,6 +286,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    .command = "cp state/export ~/pins.json && rm -r state && cp ~/pins.json "
 			       "state/import",
 		    DESTROYS("discards the changes that the chosen peer lacks") } },
+		.meaning = "In raft mode, there is no leader, and at least half of the voters have "
+			   "been silent for 30 seconds. No pin can be changed until a majority is "
+			   "back.",
+		.see = "docs/raft.md#two-of-three-peers-are-lost",
 	},
 	[PROBLEM_RAFT_FOREIGN_PEER] = {
 		"raft_foreign_peer", SEVERITY_ERROR,
@@ -225,10 +300,18 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    "each peer of the other one, run rm -r state, then write the address of a "
 		    "kept peer to peers/add. That {harm}, so first copy its state/export",
 		    DESTROYS("discards the pins that only the other cluster has") } },
+		.meaning = "A peer that this one has contact with belongs to another raft cluster, "
+			   "so the two have separate pin lists. Usually each has started a cluster "
+			   "of its own.",
+		.see = "docs/raft.md",
 	},
 	[PROBLEM_RAFT_DISK_FAILED] = {
 		"raft_disk_failed", SEVERITY_ERROR,
 		"peer {peer} cannot write to its disk: {reason}",
+		.meaning = "Another peer of the raft cluster cannot write to its disk, usually "
+			   "because that is full. Changes need a majority of voters that can "
+			   "write.",
+		.see = "docs/raft.md#disks-in-raft-mode",
 	},
 	[PROBLEM_RAFT_VOTER_UNREACHABLE] = {
 		"raft_voter_unreachable", SEVERITY_WARNING,
@@ -241,6 +324,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 			    "the quorum",
 		    .when = "quorum", .kind = REMEDY_REMOVE_PEER,
 		    DESTROYS("removes {peer} from the cluster, and its copies no longer count") } },
+		.meaning = "A voter that is not in maintenance has been silent for 30 seconds. It "
+			   "still counts for the size of the majority, so the cluster survives "
+			   "fewer further failures.",
+		.see = "docs/raft.md#one-of-three-peers-is-lost",
 	},
 	[PROBLEM_DUMP_REFUSED] = {
 		"dump_refused", SEVERITY_ERROR,
@@ -248,6 +335,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"have ended without an error",
 		{ { "; ", "repeat it when this is corrected: {reason}" },
 		  { NULL, "end this report: {command}", DISMISSES("dump_refused") } },
+		.meaning = "A saved pin list was refused by `state/import` or `state/check`, but "
+			   "the writing program may have missed the error, as a shell does with "
+			   "`>`. The report lasts for a day, or until an import succeeds.",
+		.see = "docs/pins.md#restore-the-pin-list",
 	},
 	[PROBLEM_HISTORY_MISSING] = {
 		"history_missing", SEVERITY_ERROR,
@@ -257,10 +348,17 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    "If their peer was lost or reset, only those changes are gone. Then end this "
 		    "report: {command}",
 		    DISMISSES("history_missing") } },
+		.meaning = "In crdt mode, the change log refers to blocks that no reachable peer "
+			   "has, so this peer lacks some changes of pins. Usually the peer that "
+			   "made them is off, lost or reset.",
 	},
 	[PROBLEM_STORE_UNWRITABLE] = {
 		"store_unwritable", SEVERITY_ERROR,
 		"{reason}",
+		.meaning = "The peer cannot write to its data folder, so no pin can be changed. "
+			   "Usually the disk is full or read-only, or another program has replaced "
+			   "`data.mdb`.",
+		.see = "docs/repair.md#a-disk-that-is-full-or-read-only",
 	},
 	[PROBLEM_DISK_NEARLY_FULL] = {
 		"disk_nearly_full", SEVERITY_WARNING,
@@ -269,12 +367,17 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ". ", "If the content is on that disk, see what takes the space with `{command}`",
 		    SHOWS_SPACE },
 		  FREES_SPACE },
+		.meaning = "The disk with the data folder has less than 256 MiB free, or too few "
+			   "inodes. When it is full, pins and files cannot be changed.",
+		.see = "docs/space.md#see-what-fills-the-disk",
 	},
 	[PROBLEM_STORE_NEARLY_FULL] = {
 		"store_nearly_full", SEVERITY_WARNING,
 		"data.mdb has reached {used_mib} of at most {limit_mib} MiB",
 		{ { ": ",
 		    "raise datastore.lmdb.map_size, or the address-space limit of the process" } },
+		.meaning = "The file `data.mdb` with the pin list has reached 15/16 of its maximum "
+			   "size. At the maximum, no pin can be changed.",
 	},
 };
 /* clang-format on */

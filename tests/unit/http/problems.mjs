@@ -46,7 +46,7 @@ Object.assign(globalThis, {
 const { askToCollect, problemList } = await load('problems.js');
 const manual = readFileSync(join(process.argv[2], 'docs/problems.md'), 'utf8');
 const documented = new Set(manual.split('\n### ').slice(1).flatMap((section) =>
-	[...section.matchAll(/`(\w+)`/g)].map(([, kind]) => `${section.split('\n')[0]} ${kind}`)));
+	[...section.matchAll(/^#### `(\w+)`$/gm)].map(([, kind]) => `${section.split('\n')[0]} ${kind}`)));
 const rendered = new Set();
 const lines = execFileSync(process.argv[3], { encoding: 'utf8', maxBuffer: 1 << 26 }).trimEnd().split('\n');
 let questions = 0;
