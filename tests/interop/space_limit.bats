@@ -69,8 +69,8 @@ waits_for_disk() {
 
 @test "the content begins on another disk and moves to a larger one, whose space the limit follows" {
 	stage "the first start waits for the disk"
-	page_open docs/space.md "Another disk"
-	type_next
+	page_open docs/space.md "Begin on another disk"
+	type_rest
 	unplug usb
 	start alice ./run 'The Kubo repository ... is missing. It is a link to .../usb/ipfs, so mount that disk.'
 	waits_for_disk usb
@@ -79,6 +79,7 @@ waits_for_disk() {
 
 	stage "the content moves, and a later start waits for its disk"
 	stop alice
+	page_open docs/space.md "Another disk"
 	type_until scrub
 	unplug nas
 	start alice ./run 'The Kubo repository ... is missing...'
