@@ -88,25 +88,33 @@ out while an upload is merely interrupted.
 - A large folder lists the names that it still has, and ends with the error.
 
 If *cp* may be about to overwrite a file, its open first reads the whole source,
-and so fails also at damage that was not known.
+and so fails also at damage that was not known. Otherwise such damage shows only
+in the middle of a file. *rsync* and an archive keep the old copy then too, but
+these commands lose it, as on any disk:
 
+- *mv*, *install*, *cp --remove-destination*, and *cp -a* onto a file with
+  several hard links first remove their target.
+- *rsync --inplace* and other programs write into the old copy. The shell
+  empties the target of ">" even if the damage is known.
+
+To replace a missing file, use *cp -p* or *mv*. *rsync* skips it, or fails.
 If the type of an entry is lost, *ls -l* shows question marks, and a file can
 replace it only if both names have the same extension.
 
-*ipfs-cluster-service* and *pinfs* before 0.3.0 copy no version that lacks a
-file, and cannot say which blocks they have. So after a loss, *sync* and the
-report can wait for such a peer until *pin_timeout*, although it runs.
+While an interrupted upload is awaited, a folder may show its state before that
+upload. If you change it then, the upload appears beside it as _NAME~abcd1234_,
+and the two are merged when the wait ends.
 
 ## When the present version cannot be fetched
 
 A holder keeps its version of a folder, even beyond its expiry, until it has a
 later one without new missing files. It shows this version while the writer of
-the present one is down, and for 5 minutes after a fetch has failed or taken
-10 s. If the present version is a merge, the peer keeps all sides that it has,
-and shows the one with its own changes. Once the present version has been
-complete here, or lacks only content for which this peer no longer waits, it is
-always shown. A former holder falls back only to the version directly before the
-present one, because it may have shown all versions in between.
+the present one is down, and for some minutes after a failed or slow fetch. If
+the present version is a merge, the peer keeps all sides that it has, and shows
+the one with its own changes. Once the present version has been complete here,
+or lacks only content for which this peer no longer waits, it is always shown. A
+former holder falls back only to the version directly before the present one,
+because it may have shown all versions in between.
 
 In a folder with stamps, a peer never falls back to a version that lacks a
 change which it has saved. It shows an incomplete version instead, whose missing
@@ -187,9 +195,9 @@ new name is stored.
 this peer, has all earlier changes on its disk, or it returns the reason why
 that is not possible. Just after another peer has become unreachable, it can
 take 5 seconds longer. If no holder receives the pin, it fails after
-*pin_timeout*. _status/files_ lists the name until another peer has it, unless
-only one copy is wanted. *sync files/* waits for all names. Older files can be
-missing on the holder, but only if this peer lacks them too.
+*pin_timeout*. To wait for another peer, see _status/files_ in *pinfs-tree*(7).
+*sync files/* waits for all names. Older files can be missing on the holder, but
+only if this peer lacks them too.
 
 While Kubo collects garbage, a new version waits, and so does *sync*: until the
 collection has run for 10 seconds, or until its end if no other peer is
@@ -207,19 +215,14 @@ and shows the size 0.
 
 ## Files that keep changing
 
-A file is *busy* once it has changed for 10 seconds without a pause of 2
-seconds, as a log does. It then no longer delays the other files of its name,
-whose version has the busy file as it is at that moment. A name can have up to
-63 busy files.
+A file that keeps changing, as a log does, soon counts as *busy*. It then no
+longer delays the other files of its name, whose version has the busy file as it
+is at that moment. A name can have up to 63 busy files.
 
 Files that are overwritten again and again, such as a database, could fill the
-disks with earlier versions. So each name has a credit of 1 % of the space of
-its smallest holder, and regains that much in an hour. A version uses up the
-bytes that it sends to Kubo, less the growth of the name. Without credit, a
-version waits for up to 5 minutes if it changes only files that the version
-before it has overwritten too, and at most 64 of them. *sync* never waits for
-credit. Each peer counts its own versions since its start. A holder counts only
-if it runs *pinfs* and has the metric *freespace*.
+disks with earlier versions. So if they use over 1 % of the space of the
+smallest holder in an hour, a version that changes only these files waits for up
+to 5 minutes. *sync* never waits for that reason.
 
 ## Files that are being written
 
@@ -251,11 +254,9 @@ sixteenth of that memory caches blocks, but at least 24 and at most 64 MiB.
 
 Another sixteenth is for changes that are not stored yet. When that is full,
 writers wait while a version is being stored. So 512 MB are enough for *pinfs*
-and Kubo to store 200000 small files. If storing fails, or no holder has copied
-the version after a minute and a second for each MiB, writers continue up to the
-limits below, which can exceed the memory of a small machine. If storing hangs,
-they continue after 5 minutes and a second for each MiB. These waits recur for
-each further sixteenth.
+and Kubo to store 200000 small files. If storing fails or hangs, or no holder
+copies the version, writers continue within minutes, up to the limits below.
+These can exceed the memory of a small machine.
 
 ## Limits
 
@@ -300,7 +301,8 @@ setting an extended attribute fails with EOPNOTSUPP, so a Samba share needs
 
 A hard link is made as a copy, and fails with EPERM if the file is open for
 writing. Pipes, sockets and devices cannot be created. Locks and *inotify*(7)
-work only within one machine.
+work only within one machine. To notice the changes of other peers, a program
+has to poll, as *tail -F* does on this mount.
 
 Content without a time of its own shows the time of the first pin of its folder.
 
@@ -327,12 +329,14 @@ few nanoseconds.
 Otherwise a version normally has *stamps*, which say when each entry was
 written, and so do all later versions of that folder. Each such version has a
 CID of its own, even if only *mv* has made it. Files keep their CIDs, and so do
-subfolders that have not changed since they were first stored. Kubo, its gateway
-and builds before 0.2.0 read these versions as usual. Stamps contain no names of
-peers or machines.
+subfolders that have not changed since they were first stored. Kubo and its
+gateway read these versions as usual. Stamps contain no names of peers or
+machines.
 
 Files that you copy out and back normally get other CIDs. Of a pin that is no
-file or folder, such as a dag-cbor tree, such a copy has only the root block.
+file or folder, such as a dag-cbor tree, such a copy has only the root block. To
+get the CID of a pin that _files/_ did not make, run *ipfs add* on the copy,
+with the original options.
 
 # SEVERAL PEERS
 
@@ -374,14 +378,15 @@ pin are merged.
 
 A conflict copy is an ordinary file beside the other one. Its name has the peer
 that wrote it and the time, as in
-_letter.conflict-laptop-2026-12-26T09-30-00Z.odt_. _status/conflicts_ lists up
-to 20 copies for each name.
+_letter.conflict-laptop-2026-12-26T09-30-00Z.odt_. _status/conflicts_ lists the
+copies.
 
 An SQLite database, which is recognised by its first bytes, counts as one file
 with its _-wal_, _-shm_ and _-journal_. A folder whose name ends in _.git_ also
 counts as one file. In a conflict, each of the two states is kept whole. Keep a
 database inside of a folder, because the names directly in _files/_ are separate
-pins. Other data that consists of several files is merged file by file.
+pins. Restore it only together with its journal files. Other data that consists
+of several files is merged file by file.
 
 Reading causes no conflict: a change of _-shm_, of an empty _-wal_, or of
 _index_ and _FETCH_HEAD_ counts as a change of time. A reader that moves the
@@ -408,10 +413,6 @@ version again. If the holder has had that block, it waits until the readable
 version expires. The lost version stays as _NAME~abcd1234_.
 All of this needs *fuse.merge*.
 
-Unstored changes outlive the version that they were made on, and move onto the
-present one. A file that was changed only in part, and whose other bytes are
-gone, is reported as unfinished.
-
 ## When changes of other peers appear
 
 While a peer has unstored changes in a folder, the version of another peer can
@@ -427,8 +428,7 @@ appear later:
   stored.
 - If it replaces a file that is open for writing here, it waits for the close,
   for up to 5 minutes.
-- If its folders cannot be read within a second or two, the peer tries again
-  after a minute.
+- If its folders cannot be read at once, it appears at least a minute later.
 
 ## Open files
 
@@ -564,13 +564,16 @@ none does for 30 days, or for a day in the case of a one-hour version, the peer
 uses its own clock. So on a disconnected peer, the versions that stay for days
 end 31 days late.
 
+If a folder was changed while the clock was in the future, that date stays in
+the names of its versions, also of later ones.
+
 ## Records
 
 Every peer can change the pins of earlier versions. So a peer also keeps a
 private *record* of each version that _files/_ has made, and that was complete
 on this peer while it was the present one. Kubo keeps the version while a record
 of it lasts. Here a version also counts as complete if this peer no longer waits
-for its missing files.
+for its missing files. The records of a peer are its *local history*.
 
 *If a state of a folder was complete on a holder at a full hour, or was its last
 one, no other machine can remove it from there for fuse.versions_days.* The same
@@ -608,8 +611,7 @@ back, for a day or until you write *folders_vanished* to _health/dismiss_.
 Records are not in _pins/_, _by-name/_, _ipfs/kept_ or a dump. They survive
 imports, *rm -r state* and a change of the consensus mode. While a CID has a
 record, a direct pin of it fails, because Kubo pins it recursively. Peers
-without copies or without *fuse.keep_records*, builds before 0.2.0 and
-*ipfs-cluster-service* keep no records.
+without copies or without *fuse.keep_records* keep no records.
 
 ## All folders at one time
 
@@ -649,16 +651,13 @@ While less than a twentieth of Kubo's space is free, records and earlier
 versions with an expiry end early, and _health/problems_ says so. They end in
 this order, and the oldest first within each group:
 
-. The one-hour versions end first. No other version ends until their space has
-  been collected, or an hour has passed.
+. The one-hour versions end first.
 . The other versions follow. A peer that keeps records spares the first state of
   each day, and the last state of each name.
 
-One version ends for each new version, and a tenth of them each hour. Its
-records end at once. Its pin ends 10 minutes later, or at once on a peer that
-does not know the time of the cluster. The newest version is spared for an hour.
-No version ends in this way while a collection is put off because it is early;
-see "Automatic collections" in *pinfs-tree*(7).
+Versions end gradually, and the newest one is spared for an hour. None ends in
+this way while a collection is put off; see "Automatic collections" in
+*pinfs-tree*(7).
 
 A peer that keeps records, and whose repository *pinfs* has created, is faster
 if a read, a write or the copy of a present version lacks room. The first group
@@ -668,14 +667,13 @@ the history to days, but no further.
 
 ## Removing
 
-*rm* of a name keeps its pin as an earlier version. Names that _files/_ did not
-make count for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names
-is not limited. But if one burst removes more than 100 names, or more than two
-that are over a tenth of all names, _health/problems_ has the command that
-brings them back, for a day or until you write *names_removed* to
-_health/dismiss_. Hidden and temporary names do not count.
+*rm* of a name keeps its pin as an earlier version. The MASS-REMOVAL LIMIT of
+*pinfs-tree*(7) normally does not apply. But if one burst removes more than 100
+names, or more than two that are over a tenth of all names, _health/problems_
+has the command that brings them back, for a day or until you write
+*names_removed* to _health/dismiss_. Hidden and temporary names do not count.
 
-*rm -r* in _NAME~versions/_ removes earlier versions, without reading their
+*rm -r* in _NAME~versions/_ *purges* earlier versions, without reading their
 content. If unstored changes need the version, the command waits until they are
 stored, or fails with EBUSY. Other programs, which remove a folder file by file,
 get EROFS, and can remove the pin in _pins/_ instead. For an hour, unless Kubo
@@ -684,7 +682,7 @@ back.
 
 The space becomes free on each peer when its records have ended and its Kubo has
 collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of
-the removal. It deletes all removed versions there for good, also those of other
+the removal. It deletes all purged versions there for good, also those of other
 folders.
 
 ## Freeing the space of one name
@@ -693,8 +691,8 @@ folders.
 $ rm -r files/films; echo films > ipfs/free
 ```
 
-Only the owner of the peer and root can write to _ipfs/free_. The write takes
-these steps, and returns when the space is free:
+A write to _ipfs/free_ of *pinfs-tree*(7) takes these steps, and returns when
+the space is free:
 
 . It stores the pending changes of the name.
 . It removes the earlier versions of the name from the pinset, on all peers, as
@@ -705,7 +703,7 @@ these steps, and returns when the space is free:
 
 The versions are then gone from this machine for good, and so is a removed name.
 Other holders keep their records until these expire, or until their owners write
-the name there. *freed_bytes* in _ipfs/gc.result_ has the result.
+the name there.
 
 The collection can take hours. Ctrl-C ends only the waiting, once the second
 step has begun. The write fails with ENOENT if this peer has no earlier version
@@ -738,7 +736,17 @@ and their earlier versions.
 
 All peers of the cluster see the files, and trusted peers can change them.
 
+# COMPATIBILITY
+
+*ipfs-cluster-service* and *pinfs* before 0.3.0 copy no version that lacks a
+file, and cannot say which blocks they have. So after a loss, *sync* and the
+report can wait for such a peer until *pin_timeout*, although it runs.
+
+*ipfs-cluster-service* and builds before 0.2.0 keep no records. These builds
+read versions with stamps as usual. _docs/upgrading.md_ has the other
+differences of earlier releases.
+
 # SEE ALSO
 
 *pinfs*(1), *pinfs-tree*(7), *pinfs.json*(5), _docs/files.md_,
-_docs/recovery.md_
+_docs/space.md_, _docs/recovery.md_
