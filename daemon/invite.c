@@ -102,7 +102,8 @@ static int set_crdt(const struct config *config, size_t n_trusted, struct invita
 	if (name_len > INVITATION_NAME_MAX || n_trusted >= INVITATION_TRUSTED_MAX)
 		return err_set(e, -EFBIG,
 			       "an invitation has room for a cluster_name of %d bytes and for %d "
-			       "trusted_peers: join by the steps in docs/machines.md",
+			       "trusted_peers: join by the steps in "
+			       "docs/replacing.md#joining-without-an-invitation",
 			       INVITATION_NAME_MAX, INVITATION_TRUSTED_MAX - 1);
 	memcpy(invitation->cluster_name, crdt->cluster_name, name_len);
 	invitation->trusts_all = crdt->trust_all;

@@ -173,7 +173,7 @@ static void refuse(struct kubo_forward *forward, struct link *link)
 	    "Connection: close\r\n"
 	    "\r\n"
 	    "This port belongs to the pinfs peer of another user, and only that user and root may "
-	    "use its Kubo. See docs/installing.md of pinfs.\n";
+	    "use its Kubo. See docs/kubo.md of pinfs.\n";
 	const uv_buf_t bytes = uv_buf_init(link->reply.buffer, sizeof(reply) - 1);
 	unsigned n = 0;
 

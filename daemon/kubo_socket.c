@@ -234,7 +234,7 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 		snprintf(out, KUBO_SOCKET_TEXT_MAX,
 			 "pinfs changes nothing in a Kubo %s, so any client of its API can read "
 			 "and destroy all files; to prevent that, see \"Give Kubo a password\" in "
-			 "docs/installing.md",
+			 "SECURITY.md",
 			 access->is_address_chosen ? "whose address you have set"
 						   : "that it has not set up");
 		break;

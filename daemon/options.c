@@ -73,7 +73,7 @@ const char options_help[] =
     "                    HTTP, as a new configuration does; --no-owner-only undoes that\n"
     "\n"
     "Exit status: 0 success, 1 failure, 2 wrong usage, 75 folder in use, 78 wrong configuration.\n"
-    "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs.json(5).\n";
+    "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs-http(7), pinfs.json(5).\n";
 
 enum {
 	OPT_CONSENSUS = 256,

@@ -74,8 +74,7 @@ static void print_other_ways(const struct config *config, const struct kubo_repo
 
 	if (json_string_length(gateway) > 0 || json_array_size(gateway) > 0)
 		puts("still open: Kubo's gateway gives any content to clients that know its CID; "
-		     "see "
-		     "docs/installing.md#the-gateway-of-kubo");
+		     "see docs/kubo.md#the-gateway-of-kubo");
 	if (repository->is_own && path_lacks(repository->path.s, "swarm.key"))
 		quote_print(stdout,
 			    "still open: Kubo is not private, so other IPFS nodes can fetch "

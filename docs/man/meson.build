@@ -1,6 +1,6 @@
 scdoc = find_program('scdoc', required: get_option('man'))
 if scdoc.found()
-  foreach page : ['pinfs.1', 'pinfs.json.5', 'pinfs-tree.7', 'pinfs-files.7']
+  foreach page : ['pinfs.1', 'pinfs.json.5', 'pinfs-tree.7', 'pinfs-files.7', 'pinfs-http.7']
     custom_target(page,
       input: page + '.scd',
       output: page,

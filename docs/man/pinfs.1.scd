@@ -21,11 +21,11 @@ pinfs - keep folders and pins on several machines, shown as files
 a mounted folder, by default _~/pinfs_. The peers agree on the *pinset*, which
 is the list of the content to keep. Beside each peer, the IPFS program *Kubo*
 stores that content. *pinfs* also serves a web page and the HTTP interfaces of
-*ipfs-cluster-service*, which it can replace (_docs/http.md_).
+*ipfs-cluster-service*, which it can replace.
 
 *pinfs-tree*(7) describes every file of the mount, *pinfs-files*(7) the shared
-folders in _files/_, and *pinfs.json*(5) the configuration. For an introduction,
-see _docs/files.md_.
+folders in _files/_, *pinfs-http*(7) the HTTP interfaces, and *pinfs.json*(5)
+the configuration. For an introduction, see _docs/files.md_.
 
 *Configuration.* The configuration folder is _FOLDER_, _$IPFS_CLUSTER_PATH_ or
 _~/.ipfs-cluster_. A _FOLDER_ without a slash is a mere label, as in *fstab*(5),
@@ -157,9 +157,8 @@ files of that user.
 *--new-secret*
 	Replace only the cluster secret of a stopped peer by a random one, and list
 	the members that the peer has known. Those that are to stay must *--join*
-	again; see _docs/machines.md_. To undo it, move the kept _service.json_
-	back. The option fails if there is no configuration, or if *CLUSTER_SECRET*
-	is set.
+	again; see JOINING. To undo it, move the kept _service.json_ back. The
+	option fails if there is no configuration, or if *CLUSTER_SECRET* is set.
 
 Without *--force*, each of the following options changes only its own setting
 in an existing _service.json_.
@@ -239,7 +238,7 @@ in an existing _service.json_.
 
 A group is a name or a number. The owner's primary group has the rights of
 *write* and *backup* only if it is named. For the rights over HTTP, see
-*http_rights* in *pinfs.json*(5).
+*pinfs-http*(7).
 
 These options of *fstab*(5) are ignored: rw, defaults, auto, noauto, user,
 users, nouser, group, owner, nofail, \_netdev, x-..., comment=..., and those for
@@ -274,7 +273,43 @@ that the peer knows, or name one; a refusal lists these members. If the mode and
 *cluster_name* are the same, the peer takes only the addresses and a new secret.
 
 An invitation works for any number of machines, until the secret or all its
-addresses change. See _docs/machines.md_.
+addresses change. A new member first fetches the change log of the pinset.
+_health/problems_ shows the progress, and a restart does not lose it.
+_docs/machines.md_ has the procedures.
+
+## A new secret
+
+Until all peers have joined again after *--new-secret*, they form two groups,
+whose changes are merged afterwards. In raft mode, only a group with a majority
+accepts changes.
+
+A peer that was off still has the old secret, and exchanges files with any
+machine that has it too. Its _health/problems_ warns as soon as it reaches a
+member with the new one.
+
+A private Kubo that *pinfs-kubo* has set up and runs gets a new key by itself,
+unless the key is your own. Every other one stays readable with the old key,
+until you give it the new _swarm.key_.
+
+# RELAYS
+
+_docs/network.md_ explains the ports, and *pinfs.json*(5) the setting
+*fuse.relay*. Without a relay, two peers that have no connection still exchange
+pins through a third one, but not the status of pins.
+
+- Relayed content uses the line of the relay twice, and takes more CPU time. One
+  relay connects up to 32 machines with each other.
+- The tunnel for the content needs a Kubo on the machine of *pinfs*, outside of
+  a separate container, and without a filter for loopback addresses. The Kubo of
+  *ipfs-cluster-service*, or of *pinfs* before 0.3.0, gets no tunnel.
+- If the relay and two relayed peers keep all folders, these get all content
+  from the relay, and open their tunnel only when a pin or a read stalls.
+  Meanwhile, *ipfs cat* finds no content that only the other peer has, such as
+  that of a plain *ipfs add*. Pin its CID first.
+
+A Kubo with the profile *server* refuses private addresses, such as those of a
+VPN. Remove their range from its *Swarm.AddrFilters*. *pinfs* never sets that
+profile.
 
 # LOOKING INTO A BACKUP
 
@@ -350,6 +385,14 @@ see _docs/installing.md_. The start may take up to an hour, and is complete when
 the mount is ready. _/etc/default/pinfs-USER_ may set *PINFS_MOUNT* (by default
 the user's _~/pinfs_), *PINFS_OPTIONS* and the variables of ENVIRONMENT.
 
+*./run --install* puts *pinfs*, *pinfs-kubo*, the manual and shell completion
+into _~/.local_, and replaces no file that it has not written. Its user units
+*pinfs* and *pinfs-kubo* read the same variables, as lines of the form
+NAME=VALUE, from _~/.config/pinfs/service.env_. The command saves the mount
+point there, and also *IPFS_CLUSTER_PATH*, *IPFS_PATH* and *XDG_DATA_HOME* if
+they are set. After a change, run *systemctl --user restart pinfs-kubo pinfs*.
+Without systemd, let your init system start *pinfs-kubo run pinfs -f*.
+
 Logins do not wait for the start. At shutdown, *pinfs* runs for up to 4 minutes
 while sessions and other units end, so that programs can save their files. That
 needs D-Bus. Kubo stops after *pinfs*. Any other stop waits for no program. The
@@ -363,6 +406,13 @@ its own, run *systemctl edit pinfs@USER*, and add *RequiresMountsFor=/mnt/disk*
 in the section *[Unit]*. The disk of Kubo's repository needs no such line:
 *pinfs-kubo@USER* tries again every 30 seconds until it is there.
 
+# CONTAINERS
+
+_docs/installing.md_ has the options of *docker run*. To show the mount outside,
+its volume must be on a shared mount, which is the default with systemd. If the
+container was killed, run *umount -fl* _MOUNTPOINT_ outside of it before the
+next start. Each setting of *pinfs.json*(5) has a variable for *-e*.
+
 # MIGRATION
 
 If the configuration folder has a store of *ipfs-cluster-service* (pebble,
@@ -373,18 +423,81 @@ your choices. If a file of the store cannot be read, *pinfs* names it and exits
 with 1. Then copy the folder to an intact disk, and if necessary add *-o
 salvage*. See _docs/replacing.md_.
 
+# KUBO
+
+*pinfs* supports Kubo 0.39 to 0.43.1. An older one still stores content. The log
+always warns of it, and _health/problems_ does so while a repair is needed.
+
+*pinfs* expects Kubo at *node_multiaddress*, or at the socket of PRIVACY. If no
+Kubo answers at such a local address, *pinfs-kubo* starts one, and _./run_ does
+so together with *pinfs*. The following rules hold for both. _docs/kubo.md_ is
+the guide.
+
+*Download.* If *ipfs* is not installed, *pinfs-kubo* downloads Kubo 0.43.1 from
+GitHub or Kubo's own site to _~/.local/share/pinfs/ipfs_, and verifies its
+checksum. If both fail, it takes the newest Kubo of conda-forge by *micromamba*,
+*mamba* or *conda*. While the downloaded Kubo is older than 0.43.1, one start a
+week tries the first two sources again.
+
+*Repository.* If there is none, *pinfs-kubo* creates one that uses free ports,
+has a limit, and whose garbage is collected. With a Kubo before 0.37, it prints
+the command that downloads a later one instead. If the repository of the last
+start or of this peer is missing, it waits for that disk. If a repository of
+your own needs a migration, it prints the command.
+
+*Crashes.* If Kubo crashes, *pinfs-kubo* keeps its log as
+_~/.local/share/pinfs/kubo.log.crashed_, and starts it again, unless you have
+done so. A Kubo that does not start is tried again at least every minute, and
+_health/problems_ has its error. If you stop Kubo, it stays stopped:
+*pinfs-kubo* ends with Kubo's exit status, and _./run_ continues without Kubo.
+
+*Kubo's list of pins.* If Kubo has failed to write that list, as on a full disk,
+*pinfs-kubo* restarts it when the disk has room again. For a corrupt list, see
+"Lost pins" under DURABILITY.
+
+*Another person's Kubo.* A peer whose Kubo has a socket ignores any Kubo at the
+port. Otherwise, if another person's account has the port, *pinfs-kubo* starts a
+Kubo of your own. It uses that person's Kubo only in these cases:
+
+- *CLUSTER_IPFSHTTP_NODEMULTIADDRESS* is set.
+- The content of the peer is already there.
+- You have no repository that *pinfs* has created, and _service.json_ has
+  another address than the default, or is from *ipfs-cluster-service* or from
+  *pinfs* 0.2 or earlier.
+
+Otherwise, the peer also sends nothing to another person's Kubo that takes its
+port later. The same applies to any port that *pinfs-kubo* has chosen for the
+peer. _health/problems_ then tells you to restart *pinfs*.
+
+Started without *pinfs-kubo*, *pinfs* uses the socket, or else the configured
+address. _health/problems_ warns of another person's Kubo, but not of the Kubo
+of a system account.
+
 # PRIVACY
 
 The Kubo repository that *pinfs-kubo* creates for a new cluster is private: only
 a Kubo with the same _swarm.key_ can connect. That key is derived from
 *cluster.secret*, so an empty secret gives no privacy. *pinfs-kubo* gives a
 private repository the mode 0700, and changes no settings of repositories that
-it has not created. _docs/installing.md_ describes *pinfs-kubo* and its modes.
+it has not created. _docs/kubo.md_ describes the modes private, open and public.
+*pinfs-kubo public* and *pinfs-kubo private* accept *-o config=*_DIR_.
 
-With *fuse.owner_only*, *pinfs-kubo* puts Kubo's API at the socket _api.sock_ in
-such a repository, and gives the repository the mode 0700. _service.json_ keeps
-the default address, which then stands for that socket. The API stays a port in
-these cases:
+*Open.* Kubo is open if the peer has joined an open or public cluster, if the
+secret is empty, or if a build before 0.2.0 without private repositories has
+created it. A peer that joins, or that gets a new repository, takes the mode of
+the other peers, once. They never take its mode. Without an invitation, a new
+repository is private until the peer has heard from them. If all of them run
+*ipfs-cluster-service* or such a build, it becomes open after about 20 seconds.
+
+*Gateway.* While a repository is private, *pinfs-kubo* removes the default
+address of Kubo's gateway, 127.0.0.1:8080. It sets that address again when the
+repository becomes open or public. An address that you have set stays. A Kubo
+that you have started yourself keeps the gateway until its restart.
+
+*Socket.* With *fuse.owner_only*, *pinfs-kubo* puts Kubo's API at the socket
+_api.sock_ in a repository that it has created, and gives the repository the
+mode 0700. _service.json_ keeps the default address, which then stands for that
+socket. The API stays a port in these cases:
 
 - You have set the address, in _service.json_, in a variable, or in Kubo's
   *Addresses.API*.
@@ -398,7 +511,14 @@ While the peer uses the socket, except with *-o offline*, it listens at the port
 of 127.0.0.1 that the API had before. It passes the connections of its own user
 and of root to the socket unchanged. All other clients get the status 403,
 regardless of *fuse.http_rights*. If the port is taken, the log says so, and the
-peer runs without it until its next start.
+peer runs without it until its next start. If 5001 was taken when Kubo got its
+socket, the port is the next free one, which _api-before-pinfs_ in the
+repository names.
+
+A script that installs *pinfs* can keep the port by setting
+*CLUSTER_FUSE_OWNERONLY=false* before the first start. If you start
+*ipfs daemon* yourself after a crash of Kubo, first remove _api.sock_, as
+*pinfs-kubo* does.
 
 # IDLE MACHINES
 
@@ -410,10 +530,9 @@ this work still writes:
 - a few notes a day about the other peers;
 - Kubo's IPNS record, a minute after its start and then daily.
 
-After ten seconds without a change or use, the peer does its periodic work only
-every ten seconds, and so notices a crash of Kubo later. In raft mode, it still
-wakes up over ten times a second. *pinfs-kubo* sleeps until its process
-*kubo-waiter* reports a change.
+An idle peer does its periodic work less often, and so notices a crash of Kubo
+up to ten seconds later. In raft mode, it still wakes up over ten times a
+second. *pinfs-kubo* sleeps until its process *kubo-waiter* reports a change.
 
 Idle peers still exchange a ping and their free space every 15 seconds, because
 that is how they notice a dead peer or Kubo. _docs/performance.md_ says how much
@@ -469,8 +588,8 @@ copy, it shows that earlier time. Checks have these limits:
 hashed. It reads a block once, however many pins and versions share it, unless
 copies are damaged or the disk is nearly full. The cache _verified-subtrees_ in
 the data folder takes up to about 100 bytes for each block. A scrub normally
-rests four times as long as it works, or longer for *scrub_bytes_per_second*,
-and continues after a restart. _ipfs/scrub_ shows and starts it.
+rests for most of the time, or as long as *scrub_bytes_per_second* needs, and
+continues after a restart. _ipfs/scrub_ shows and starts it.
 
 *Damaged blocks.* *pinfs* hashes each block that it reads, builds no version on
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the
@@ -496,7 +615,9 @@ pins that Kubo has lost, also those of its history. If it cannot, the collection
 fails. After a loss, automatic collections wait until you dismiss the problem
 _kubo_lost_pins_, because your own pins in that Kubo may be lost too.
 A corrupt _datastore_ of a Kubo that *pinfs* has created and started is renamed
-to _datastore.damaged.N_, but not while the pinset is missing.
+to _datastore.damaged.N_, and the content is pinned again. That happens only
+while *pinfs* runs and has its pinset. For a repository of your own,
+_health/problems_ has the command.
 
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in
 _files/_ fails with EIO, and the changes stay in the log. That lasts, also after
@@ -517,7 +638,9 @@ changes from the others, including its own, and removes none. A snapshot of a
 virtual machine with its memory is safe too. But restart *pinfs* before you
 write if the peer had no connection at the snapshot, or if you have set several
 connected machines back to one instant. Upgrade a build before 0.2.0 before you
-set a peer back.
+set a peer back. A restored peer needs an invitation if the secret has changed
+since the backup. If Kubo's repository is to have another path, first delete
+_kubo-id_.
 
 *Full or failing disk.* Changes fail with ENOSPC or EIO. On a full disk, reading
 works, and normally so does a restart. If _lmdb/data.mdb_ cannot be read, or its
@@ -672,11 +795,9 @@ _store-id_ as ID, and *pinfs* never deletes it. If the configuration folder is
 lost, a new peer without pins prints the command that imports the newest such
 file.
 
-A change is written within seconds. The next one then waits for a minute plus
-100 seconds per MB of the dump (about 2500 pins), and at most for a day. A stop
-writes a dump of up to 8 MB too. An offline or read-only peer writes none, and
-neither does one whose disk is nearly full. A peer that is restored from a
-backup keeps a newer dump, and logs its name.
+That dump can lag by some minutes, and with many pins by up to a day. An offline
+or read-only peer writes none, and neither does one whose disk is nearly full. A
+peer that is restored from a backup keeps a newer dump, and logs its name.
 
 # EXAMPLES
 
@@ -693,8 +814,8 @@ $ fusermount3 -u ~/pinfs
 
 # SEE ALSO
 
-*pinfs-tree*(7), *pinfs-files*(7), *pinfs.json*(5), *mount.fuse3*(8),
-*fusermount3*(1)
+*pinfs-tree*(7), *pinfs-files*(7), *pinfs-http*(7), *pinfs.json*(5),
+*mount.fuse3*(8), *fusermount3*(1)
 
 The pages _docs/NAME.md_ are in the source folder, and are installed below
 _share/doc/pinfs_ in _/usr_, _~/.local_ or another prefix.

@@ -80,6 +80,11 @@ The prefix of the variables is *CLUSTER*.
 	You can still *touch* a pin to retry it, and use _backups/_ and
 	_state/check_. After *rm -r state*, the peer fetches everything again.
 
+	Earlier pins of a follower reach only the peers that trust it. Its folders
+	with unstored changes do not follow, and _health/problems_ shows a command
+	that discards these changes. First copy what you need out of the folders
+	that _status/files_ lists.
+
 *leave_on_shutdown* = false [z]
 	With true, a peer in raft mode leaves its cluster at each stop, and starts
 	without one. The key has no effect in crdt mode.
@@ -221,12 +226,9 @@ This section controls how the peer makes Kubo follow the pinset. The prefix is
 *concurrent_pins* = 10; above 0
 	The peer makes this many calls at a time for each of three kinds: new pins,
 	retries and stalled pins, and local work such as unpins. It makes fewer
-	while Kubo is slow, and up to 8 times as many while some stall.
-
-	From 10 on, it also runs up to 8 times as many new pins while they end
-	within a second, as small ones do. The value then limits the longer
-	downloads, and the checks that hash content. To spare a weak Kubo, choose a
-	value below 10.
+	while Kubo is slow, and up to 8 times as many while some stall. From 10 on,
+	it does that for small new pins too. So to spare a weak Kubo, choose a value
+	below 10.
 
 *priority_pin_max_age* = "24h0m0s", *priority_pin_max_retries* = 5; above 0
 	A failed pin that is older, or was tried more often, is retried after the
@@ -268,10 +270,10 @@ This section describes the connection to Kubo. The prefix is
 
 *pin_timeout* = "2m0s"; from 0 up
 	A pin call fails after this time without progress. If many pins wait for
-	missing content, the first attempt gets 2 seconds, and each further one four
-	times as long, up to this value. A pin stays queued until one attempt has
-	had the whole time, so thousands of CIDs that nobody has take hours to
-	fail. New pins and requested retries start at once all the same.
+	missing content, their first attempts are shorter. A pin stays queued until
+	one attempt has had the whole time, so thousands of CIDs that no node has
+	take hours to fail. New pins and requested retries start at once all the
+	same.
 
 *unpin_timeout* = "3h0m0s", *repogc_timeout* = "24h0m0s"; from 0 up
 	These are the time limits for unpin calls and for garbage collection. A
@@ -362,12 +364,8 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	tunnel, and they reach only members and their Kubo nodes. The setting has no
 	effect if the secret is empty and all peers are trusted.
 
-	While the relay has all content, two relayed members open their tunnel only
-	when a pin or a read stalls. *ipfs cat* opens none, so it may not find
-	content that only the other member has.
-
-	*ipfs-cluster-service* accepts relayed connections without a setting, but
-	its Kubo gets no tunnel.
+	*ipfs-cluster-service* accepts relayed connections without a setting. RELAYS
+	in *pinfs*(1) has the limits.
 
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days, or for an hour; see
@@ -418,14 +416,12 @@ In these sections, only the keys named here have an effect. An *informer*
 publishes metrics about this peer. An *informer* or *api* runs only if its
 section exists.
 
-A metric is valid for its *metric_ttl*, and is published twice in that time.
-There is one exception, while all live peers run *pinfs* and are connected to
-this one: with the default *metric_ttl*, unchanged tags and an unchanged
-*pinqueue* are repeated only every 5 minutes, and are valid for 10.5 minutes.
-So the tags of a dead peer, and a tag that was removed, stay listed for that
-long, and their alerts come as late. A dead peer still gets no pins, since its
-*ping* expires. Any other *metric_ttl* holds exactly, and so does that of the
-informer that publishes the *peerset_metric*.
+A metric is valid for its *metric_ttl*, and is published twice in that time. But
+with the default *metric_ttl*, tags and *pinqueue* can be valid for 10.5 minutes
+if all live peers run *pinfs*. So the tags of a dead peer, and a tag that was
+removed, can stay listed for that long, and their alerts come as late. A dead
+peer still gets no pins, since its *ping* expires. Any other *metric_ttl* holds
+exactly, and so does that of the informer that publishes the *peerset_metric*.
 
 *informer.disk*
 	The keys are *metric_ttl* = "30s" and *metric_type* = "freespace", which can
@@ -452,7 +448,7 @@ informer that publishes the *peerset_metric*.
 
 *api.restapi*, *api.pinsvcapi*
 	All keys have an effect except *libp2p_listen_multiaddress*, *id* and
-	*private_key*; see _docs/http.md_. *headers* = {} has names with lists of
+	*private_key*; see *pinfs-http*(7). *headers* = {} has names with lists of
 	values, which are added to each JSON reply. A time limit of "0s" means none.
 
 *api.ipfsproxy*
@@ -486,4 +482,5 @@ informer that publishes the *peerset_metric*.
 
 # SEE ALSO
 
-*pinfs*(1), *pinfs-tree*(7), *pinfs-files*(7), _docs/glossary.md_
+*pinfs*(1), *pinfs-tree*(7), *pinfs-files*(7), *pinfs-http*(7),
+_docs/glossary.md_

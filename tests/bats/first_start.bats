@@ -90,6 +90,7 @@ typed() {
 	wait_for 20 test -e "$HOME/pinfs/pins"
 	command=$(sed -n 's/^Manual: \(.*\) --man PAGE,.*/\1/p' "$HOME/pinfs/README")
 	[[ $("$command" --man pinfs-tree) == *"peers/remove"* ]]
+	[[ $("$command" --man pinfs-http) == *"/web/backup"* ]]
 	[ "$(./run --version)" = "$("$PINFS" --version)" ]
 	run -1 ./run --install
 	[[ $output == *"is hidden by the mount"* ]]

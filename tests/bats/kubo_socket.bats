@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Who can use the Kubo of pinfs-kubo: "Keep other users out of Kubo" in docs/installing.md, and PRIVACY in pinfs(1).
+# Who can use the Kubo of pinfs-kubo: "Keep other users out of Kubo" in docs/kubo.md, and PRIVACY in pinfs(1).
 # bats file_tags=asan,tsan,long
 load lib/common
 

@@ -26,8 +26,7 @@ setup_file() {
 	wait_for 20 see_each_other 1 2 3
 }
 
-# see_each_other N...: whether each of these hosts lists all of them as alive, by the command on the
-# page.
+# see_each_other N...: whether each of these hosts lists all of them as alive.
 see_each_other() {
 	local n
 	for n; do
@@ -46,20 +45,18 @@ see_each_other() {
 }
 
 @test "the cluster secret is changed on one peer after the other" {
-	local old n
+	local page=$project/docs/replacing.md heading="Change the secret without invitations" old new n
 	old=$(jq -r .cluster.secret "$(cfg 1)/service.json")
-	commands "Without invitations" | grep umask | type_as alice
+	commands "$heading" | type_as alice >"$BATS_TEST_TMPDIR/printed"
+	new=$(grep '"secret":' "$BATS_TEST_TMPDIR/printed" | grep -oE '[0-9a-f]{64}')
+	touch "$(mnt 1)/pins/$(cid_of "secret 1").json"
 	for n in 2 3; do
-		cp "$(home_of 1)/secret" "$(home_of "$n")/secret"
-	done
-	for n in 1 2 3; do
-		host_of[alice]=$n
-		commands "Without invitations" | grep -v "umask\|jq" | type_as alice
+		host_of[bob]=$n
+		commands "$heading" | sed "s/--custom-secret/& <<<$new/" | type_as bob
 		touch "$(mnt "$n")/pins/$(cid_of "secret $n").json"
 	done
-	host_of[alice]=1
 	wait_for 30 see_each_other 1 2 3
-	commands "Without invitations" | grep jq | type_as alice | grep "$(peer_id 3)"
+	wait_for 30 grep "^host3 *up" "$(mnt 1)/peers/list"
 	for n in 1 2 3; do
 		wait_for 30 ours_has 1 "$(cid_of "secret $n")"
 		[ "$(jq -r .cluster.secret "$(cfg "$n")/service.json")" != "$old" ]

@@ -234,6 +234,7 @@ save_on() {
 		rsync -a ~/original/photos ~/pinfs/files/; sync ~/pinfs/files/'
 	start alice "$(at bob 'tail -n 1 ~/pinfs/peers/invite') --on-demand" 'Joined: ...'
 	follow installing.md "Leave with ordinary files"
+	follow installing.md "Take earlier versions and pins along"
 	forget alice
 	diff <(at bob "cd ~/original; $listing") <(at alice "cd ~/my-files; $listing")
 	diff -r "$(home bob)/original" "$(home alice)/my-files"
@@ -302,23 +303,29 @@ commands_in_item() {
 	done
 }
 
-@test "a lost machine is replaced, and shut out while it runs" {
+@test "a lost machine is replaced" {
 	two_machines
 	join carol
 	wait_for 30 has_copies alice 3/3 photos
 	stop carol
 	follow machines.md "Replace a lost machine"
+	prints dave 'cat ~/pinfs/files/photos/hello.txt' hello
+}
 
-	stop dave
-	start carol ./run ''
-	follow machines.md "Shut out a machine"
+@test "a stolen laptop is shut out and removed while it runs" {
+	two_machines
+	join carol
+	wait_for 30 has_copies alice 3/3 photos
+	page_open docs/machines.md "A stolen laptop"
+	type_until --new-secret
 	for who in alice bob; do
 		wait_for 30 gone "$(pid_of "$(home "$who")")"
 		stop "$who"
 	done
 	at carol 'echo stolen >~/pinfs/files/photos/stolen; sync ~/pinfs/files/photos'
 	at alice 'cd ~/src/pinfs'
-	follow machines.md "Change the cluster secret"
+	type_rest
+	wait_for 30 has_copies alice 2/2 photos
 	at alice 'echo later >~/pinfs/files/photos/later'
 	wait_for 60 prints bob 'cat ~/pinfs/files/photos/later' later
 	at bob 'test ! -e ~/pinfs/files/photos/stolen'
@@ -334,7 +341,7 @@ as_neighbour() {
 
 @test "other users can read the content only after opting out, and not with the password of the manual" {
 	local cid
-	start alice ./run ''
+	follow installing.md "Without installing"
 	at alice 'mkdir ~/pinfs/files/taxes; echo account-4711 >~/pinfs/files/taxes/bank; sync ~/pinfs/files/'
 	cid=$(at alice 'jq -r .cid ~/pinfs/by-name/taxes/*.json')
 	fails as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
@@ -343,7 +350,7 @@ as_neighbour() {
 	start alice ./run 'Kubo is private...'
 	as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
 	stop alice
-	at alice "$(sed -n '/^### Give Kubo a password/,/^### The/ s/^\$ //p' "$project/docs/installing.md")"
+	at alice "$(sed -n '/^## Give Kubo a password/,/^## Supported/ s/^\$ //p' "$project/SECURITY.md")"
 	start alice ./run 'Kubo is private...'
 	at alice 'echo later >~/pinfs/files/taxes/later; sync ~/pinfs/files/'
 	as_neighbour ls "$(home alice)"

@@ -223,7 +223,7 @@ router_gets() {
 
 @test "a machine with a dynamic DNS name is found again when its router gets another address" {
 	local setting
-	setting=$(grep -m 1 '^"announce_multiaddress".*/dns4/' "$project/docs/machines.md")
+	setting=$(grep -m 1 '^"announce_multiaddress".*/dns4/' "$project/docs/network.md")
 	router_gets 10.77.0.201
 	mount --bind "$BATS_FILE_TMPDIR/hosts" /etc/hosts
 	nat_forward 4 9096

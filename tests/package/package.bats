@@ -103,8 +103,8 @@ install_from() {
 
 @test "the package has the manual, the news, the unit, and completion for bash and zsh" {
 	run -0 dpkg-deb -c "$R/tmp/pinfs.deb"
-	for file in man1/pinfs.1.gz man5/pinfs.json.5.gz man7/pinfs-{files,tree}.7.gz system/pinfs@.service \
-		bash-completion/completions/pinfs zsh/vendor-completions/_pinfs doc/pinfs/{NEWS,docs/http}.md; do
+	for file in man1/pinfs.1.gz man5/pinfs.json.5.gz man7/pinfs-{files,http,tree}.7.gz system/pinfs@.service \
+		bash-completion/completions/pinfs zsh/vendor-completions/_pinfs doc/pinfs/{NEWS,SECURITY,docs/{http,kubo}}.md; do
 		[[ $output == *"/$file"* ]] || {
 			echo "there is no $file"
 			false
