@@ -277,6 +277,8 @@ warns() {
 	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	run -0 "$PINFS" --init --owner-only
 	[[ $output == *"still open: pinfs changes nothing in a Kubo that it has not set up"* ]]
+	[[ $output == *'"Give Kubo a password" in SECURITY.md'* ]]
+	grep -x '## Give Kubo a password' "$project/SECURITY.md"
 
 	rm -r "$repository" "$folder" "$HOME/.local/share/pinfs/repository" "$BATS_TEST_TMPDIR/lines"
 	CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/ip4/127.0.0.1/tcp/5002 "$PINFS" --init
