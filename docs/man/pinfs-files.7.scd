@@ -748,5 +748,5 @@ differences of earlier releases.
 
 # SEE ALSO
 
-*pinfs*(1), *pinfs-tree*(7), *pinfs.json*(5), _docs/files.md_,
+*pinfs*(1), *pinfs-tree*(7), *pinfs-http*(7), *pinfs.json*(5), _docs/files.md_,
 _docs/space.md_, _docs/recovery.md_

@@ -481,6 +481,8 @@ a Kubo with the same _swarm.key_ can connect. That key is derived from
 private repository the mode 0700, and changes no settings of repositories that
 it has not created. _docs/kubo.md_ describes the modes private, open and public.
 *pinfs-kubo public* and *pinfs-kubo private* accept *-o config=*_DIR_.
+A private Kubo gets *Internal.Bitswap.BroadcastControl.Enable* = false, unless
+you have configured that feature.
 
 *Open.* Kubo is open if the peer has joined an open or public cluster, if the
 secret is empty, or if a build before 0.2.0 without private repositories has
@@ -587,9 +589,10 @@ copy, it shows that earlier time. Checks have these limits:
 30 days, and first within a week. A scrub begins with the copies that were never
 hashed. It reads a block once, however many pins and versions share it, unless
 copies are damaged or the disk is nearly full. The cache _verified-subtrees_ in
-the data folder takes up to about 100 bytes for each block. A scrub normally
-rests for most of the time, or as long as *scrub_bytes_per_second* needs, and
-continues after a restart. _ipfs/scrub_ shows and starts it.
+the data folder takes up to about 100 bytes for each block. A backup can leave
+it out. A scrub normally rests for most of the time, or as long as
+*scrub_bytes_per_second* needs, and continues after a restart. _ipfs/scrub_
+shows and starts it.
 
 *Damaged blocks.* *pinfs* hashes each block that it reads, builds no version on
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the

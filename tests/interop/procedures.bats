@@ -121,10 +121,7 @@ save_on() {
 	at bob 'echo YOUR FILES ARE ENCRYPTED >~/pinfs/files/photos/hello.txt; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
 	wait_for 30 at alice 'grep ENCRYPTED ~/pinfs/files/photos/hello.txt; test ! -e ~/pinfs/files/photos~versions'
 	save_on 25
-	page_open docs/restore.md "Ransomware that is noticed late"
-	type_until 'bash ~/set-back'
-	wait_for 30 at alice 'grep photos ~/pinfs/health/problems'
-	type_rest
+	follow restore.md "Ransomware that is noticed late"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 
 	wait_for 30 at alice 'echo 1 photos >~/pinfs/status/copies'
@@ -139,7 +136,12 @@ save_on() {
 	rm -r "$disks/usb"
 	mv "$disks/nas" "$disks/usb"
 	at alice 'ipfs init --empty-repo --profile=autoconf-off,test'
-	follow restore.md "Open an archive without pinfs"
+	page_open docs/restore.md "Open an archive without pinfs"
+	type_next
+	at alice "ROOT=$(cut -f 2 <<<"$printed")"
+	type_next
+	at alice "CID=$(jq -r .cid <<<"$printed")"
+	type_rest
 	prints alice 'cat ~/photos/hello.txt; rm -r ~/.ipfs' hello
 
 	page_open docs/machines.md "A second machine"
@@ -174,7 +176,7 @@ save_on() {
 	page_open docs/restore.md "A folder or a pin"
 	type_next
 	wait_for 30 at alice 'grep -F "archive=" ~/pinfs/health/problems'
-	at alice "${commands[-1]} | bash; sync ~/pinfs/files/"
+	at alice 'cd ~/pinfs; grep -o "test -e [^\`]*" health/problems | bash -e; sync files/; cd'
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 }
 

@@ -107,7 +107,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		.meaning = "At the growth of the last week, the disks of the cluster will be full "
 			   "within 30 days. pinfs reports that only after it has watched them for "
 			   "a day.",
-		.see = "docs/space.md#see-what-fills-the-disk",
+		.see = "docs/space.md#free-the-space-of-a-folder",
 	},
 	[PROBLEM_KUBO_DISK_FAILED] = {
 		"kubo_disk_failed", SEVERITY_ALARM,

@@ -13,7 +13,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    DESTROYS("deletes what is left of the lost changes") } },
 		.meaning = "The log with the changes in `files/` that were not stored yet was "
 			   "damaged, so some of them are lost. Stored versions are not affected.",
-		.see = "docs/repair.md#a-damaged-pinset-or-log",
+		.see = "docs/repair.md#a-damaged-pin-list",
 	},
 	[PROBLEM_FOLLOWER_HAS_CHANGES] = {
 		"follower_has_changes", SEVERITY_ERROR,
@@ -51,7 +51,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		.meaning = "The peer runs offline or read-only, and has changes in `files/` that "
 			   "are not stored. They are only in its data folder, and in no saved pin "
 			   "list.",
-		.see = "docs/repair.md#a-peer-that-does-not-start",
+		.see = "docs/repair.md#pinfs-does-not-start",
 	},
 	[PROBLEM_FOLDER_UNSTORED] = {
 		"folder_unstored", SEVERITY_ERROR,
@@ -109,7 +109,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		.meaning = "More than 100 names directly in `files/` were removed in quick "
 			   "succession, or more than two that were over a tenth of all. They "
 			   "remain as earlier versions, and the report lasts for a day.",
-		.see = "docs/files.md#get-back-a-removed-folder",
+		.see = "docs/files.md#get-back-a-deleted-folder",
 	},
 	[PROBLEM_FOLDERS_VANISHED] = {
 		"folders_vanished", SEVERITY_ALARM,
@@ -219,7 +219,7 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		.meaning = "Less than a twentieth of Kubo's space is free, so earlier versions and "
 			   "the local history end before their time. Present files are not "
 			   "affected.",
-		.see = "docs/space.md#see-what-fills-the-disk",
+		.see = "docs/space.md#free-the-space-of-a-folder",
 	},
 };
 /* clang-format on */

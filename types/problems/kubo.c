@@ -42,7 +42,7 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		.meaning = "Kubo does not answer, so this peer pins nothing, and its copies do not "
 			   "count. Usually Kubo is not running, has failed to start, or listens at "
 			   "another address.",
-		.see = "docs/installing.md#kubo",
+		.see = "docs/kubo.md",
 	},
 	[PROBLEM_KUBO_HANGS] = {
 		"kubo_hangs", SEVERITY_ERROR,
@@ -85,7 +85,7 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		  FREES_SPACE },
 		.meaning = "Kubo has failed to write, because its disk has no space or no inodes "
 			   "left. Pins fail meanwhile.",
-		.see = "docs/space.md#see-what-fills-the-disk",
+		.see = "docs/space.md#free-the-space-of-a-folder",
 	},
 	[PROBLEM_KUBO_PINS_DAMAGED] = {
 		"kubo_pins_damaged", SEVERITY_ERROR,
@@ -118,7 +118,7 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		.meaning = "The Kubo that answers has another ID than the one with the content of "
 			   "this peer, so pinfs fetches its copies again. Usually the repository "
 			   "is new, or another Kubo has taken the port.",
-		.see = "docs/installing.md#which-kubo-a-peer-uses",
+		.see = "docs/kubo.md#which-kubo-a-peer-uses",
 	},
 	[PROBLEM_KUBO_OF_OTHER_USER] = {
 		"kubo_of_other_user", SEVERITY_WARNING,
@@ -132,7 +132,7 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		.meaning = "This peer uses a Kubo that runs under the account of another person, "
 			   "who can read and delete its content. The account of a service does not "
 			   "cause this report.",
-		.see = "docs/installing.md#which-kubo-a-peer-uses",
+		.see = "docs/kubo.md#which-kubo-a-peer-uses",
 	},
 };
 /* clang-format on */

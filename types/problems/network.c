@@ -66,7 +66,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "This peer has no address at which others can connect to it, and lacks "
 			   "a connection to some or all of them. Usually "
 			   "`cluster.listen_multiaddress` has no usable TCP address.",
-		.see = "docs/machines.md#ports-and-firewalls",
+		.see = "docs/network.md#ports-and-firewalls",
 	},
 	[PROBLEM_PEER_SECRET_DIFFERS] = {
 		"peer_secret_differs", SEVERITY_WARNING,
@@ -91,7 +91,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		{ { "; ", "compare cluster.secret, unless another cluster runs in this network" } },
 		.meaning = "This peer is connected to no other one, and a connection has failed "
 			   "within the last 10 minutes as it does with a wrong secret. A peer of "
-			   "another cluster in the same network causes that too.",
+			   "another cluster in the same network causes that too, unless this "
+			   "peer is alone and has pins. Replies in HTTP or TLS do not count.",
 		.see = "docs/machines.md#change-the-cluster-secret",
 	},
 	[PROBLEM_NOT_CONNECTED] = {
@@ -106,7 +107,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "This peer knows other trusted peers, but is connected to none of them. "
 			   "Usually they are off, this machine has no network, or a firewall "
 			   "blocks the port.",
-		.see = "docs/machines.md#ports-and-firewalls",
+		.see = "docs/network.md#ports-and-firewalls",
 	},
 	[PROBLEM_IDENTITY_CLONED] = {
 		"identity_cloned", SEVERITY_ERROR,
@@ -134,7 +135,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "to {address}" } },
 		.meaning = "This peer is behind a router with NAT, and has no connection to "
 			   "another running peer. Peers outside its network cannot dial it.",
-		.see = "docs/machines.md#machines-behind-nat",
+		.see = "docs/network.md#machines-behind-nat",
 	},
 	[PROBLEM_NOT_SUBSCRIBED] = {
 		"not_subscribed", SEVERITY_ERROR,
@@ -182,7 +183,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "Another peer uses the same Kubo as this one, so their two copies of a "
 			   "pin are really one. Usually both run on one machine, with the default "
 			   "address of Kubo.",
-		.see = "docs/installing.md#which-kubo-a-peer-uses",
+		.see = "docs/kubo.md#which-kubo-a-peer-uses",
 	},
 	[PROBLEM_KUBO_SHARDING_DIFFERS] = {
 		"kubo_sharding_differs", SEVERITY_WARNING,
@@ -204,7 +205,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "The cluster is private, but this peer's Kubo runs without the key, so "
 			   "any IPFS node can read its content. Usually pinfs has not set up that "
 			   "Kubo, or Kubo has started before it got the key.",
-		.see = "docs/installing.md#who-can-read-the-content",
+		.see = "docs/kubo.md#who-can-read-the-content",
 	},
 	[PROBLEM_KUBO_KEY_REVOKED] = {
 		"kubo_key_revoked", SEVERITY_ERROR,
@@ -215,7 +216,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "The cluster secret has changed, but this peer's Kubo still runs with "
 			   "the key of an earlier secret. So a machine that was shut out can still "
 			   "read its content.",
-		.see = "docs/installing.md#a-kubo-that-pinfs-has-not-set-up",
+		.see = "docs/kubo.md#a-kubo-that-pinfs-has-not-set-up",
 	},
 	[PROBLEM_KUBO_KEY_DIFFERS] = {
 		"kubo_key_differs", SEVERITY_ERROR,
@@ -226,7 +227,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "This peer's Kubo runs with a `swarm.key` that does not belong to the "
 			   "cluster secret. It exchanges no content with the Kubos that have the "
 			   "key of the cluster.",
-		.see = "docs/installing.md#who-can-read-the-content",
+		.see = "docs/kubo.md#who-can-read-the-content",
 	},
 	[PROBLEM_PEER_LACKS_KEY] = {
 		"peer_lacks_key", SEVERITY_ERROR,
@@ -242,7 +243,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 			   "another one, so the two exchange no content. If that peer does not "
 			   "report its key, like `ipfs-cluster-service`, pinfs infers the cause "
 			   "from the missing connection.",
-		.see = "docs/installing.md#a-kubo-that-pinfs-has-not-set-up",
+		.see = "docs/kubo.md#a-kubo-that-pinfs-has-not-set-up",
 	},
 	[PROBLEM_PEER_IS_PRIVATE] = {
 		"peer_is_private", SEVERITY_ERROR,
@@ -261,7 +262,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    .unless = "other_key", PUBLISHES } },
 		.meaning = "The Kubo of another peer is private, and that of this peer lacks the "
 			   "key, so the two exchange no content.",
-		.see = "docs/installing.md#who-can-read-the-content",
+		.see = "docs/kubo.md#who-can-read-the-content",
 	},
 	[PROBLEM_CONTENT_OUTSIDE] = {
 		"content_outside", SEVERITY_WARNING,
@@ -278,7 +279,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "A pin receives no content, and the private Kubo of this peer fetches "
 			   "only from nodes that have its key. Usually the CID comes from the "
 			   "public IPFS network, or the peer with the content is off.",
-		.see = "docs/installing.md#who-can-read-the-content",
+		.see = "docs/kubo.md#who-can-read-the-content",
 	},
 	[PROBLEM_PEER_PORT_CLOSED] = {
 		"peer_port_closed", SEVERITY_ERROR,
@@ -291,7 +292,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		  { SET_RELAY } },
 		.meaning = "Two running peers have no connection, neither directly nor through a "
 			   "relay. Usually a firewall blocks the port, or both are behind NAT.",
-		.see = "docs/machines.md#ports-and-firewalls",
+		.see = "docs/network.md#ports-and-firewalls",
 	},
 	[PROBLEM_KUBO_PORT_CLOSED] = {
 		"kubo_port_closed", SEVERITY_ERROR,
@@ -311,7 +312,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		.meaning = "The Kubos of two running peers have no connection, neither directly "
 			   "nor through a tunnel, so they exchange no content. Usually a firewall "
 			   "or NAT blocks Kubo's port.",
-		.see = "docs/machines.md#ports-and-firewalls",
+		.see = "docs/network.md#ports-and-firewalls",
 	},
 	[PROBLEM_MORE_PORTS_CLOSED] = {
 		"more_ports_closed", SEVERITY_ERROR,

@@ -79,7 +79,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		.meaning = "The file `data.mdb` with the pin list was damaged, so the peer has "
 			   "continued with `store-copy`, or with an empty pin list. The report "
 			   "lasts while `data.mdb.damaged` exists.",
-		.see = "docs/repair.md#a-damaged-pinset-or-log",
+		.see = "docs/repair.md#a-damaged-pin-list",
 	},
 	[PROBLEM_PINSET_DAMAGED] = {
 		"pinset_damaged", SEVERITY_ALARM,
@@ -106,7 +106,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		.meaning = "Single pins in `data.mdb` are damaged, usually by a faulty disk or "
 			   "faulty memory. Either pinfs has found no intact copy of them, or it "
 			   "cannot write the repair.",
-		.see = "docs/repair.md#a-damaged-pinset-or-log",
+		.see = "docs/repair.md#a-damaged-pin-list",
 	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,
@@ -121,7 +121,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    DISMISSES("pinset_went_back") } },
 		.meaning = "The peer has started from `store-copy`, usually because its store was "
 			   "damaged. That copy can lack the latest changes of pins and folders.",
-		.see = "docs/repair.md#a-damaged-pinset-or-log",
+		.see = "docs/repair.md#a-damaged-pin-list",
 	},
 	[PROBLEM_STATE_FILE_DAMAGED] = {
 		"state_file_damaged", SEVERITY_WARNING,
@@ -201,7 +201,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"offline (option offline): this peer contacts neither Kubo nor other peers",
 		.meaning = "The peer was started with `-o offline`, so it contacts neither Kubo "
 			   "nor other peers.",
-		.see = "docs/repair.md#a-peer-that-does-not-start",
+		.see = "docs/repair.md#pinfs-does-not-start",
 	},
 	[PROBLEM_CHANGES_BLOCKED] = {
 		"changes_blocked", SEVERITY_ERROR,
@@ -369,7 +369,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  FREES_SPACE },
 		.meaning = "The disk with the data folder has less than 256 MiB free, or too few "
 			   "inodes. When it is full, pins and files cannot be changed.",
-		.see = "docs/space.md#see-what-fills-the-disk",
+		.see = "docs/space.md#free-the-space-of-a-folder",
 	},
 	[PROBLEM_STORE_NEARLY_FULL] = {
 		"store_nearly_full", SEVERITY_WARNING,
