@@ -109,8 +109,8 @@ static int can_write(const char *folder, const char *name, struct err *e)
 /* Files that only pinfs writes must not be symbolic links. */
 static int check_files(const char *config, const char *data, struct err *e)
 {
-	static const char *const files[] = { "lock.mdb",   "audit",  "audit.old",
-					     "audit.kept", "events", "events.old" };
+	static const char *const files[] = { "lock.mdb", "audit",      "audit.old", "audit.kept",
+					     "events",   "events.old", "removed",   "removed.old" };
 	int r = path_refuse_link(path_in(config, LOCKFILE_NAME).s, e);
 
 	for (size_t i = 0; r == 0 && i < sizeof(files) / sizeof(files[0]); i++) {

@@ -157,7 +157,7 @@ static int unpin(void *arg, const struct cid *cid, const struct change_caller *c
 {
 	const struct cluster_who who = who_of(caller);
 
-	return removal_unpin(arg, cid, 1, &who, e);
+	return removal_unpin(arg, cid, 1, false, &who, e);
 }
 
 static int end_records(void *arg, const char *folder, const struct cid *cid, struct err *e)

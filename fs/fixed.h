@@ -87,6 +87,8 @@ enum fixed {
 	FIXED_IPFS_SPACE,
 	FIXED_IPFS_SPACE_ALL,
 	FIXED_IPFS_FREE,
+	FIXED_REMOVED,
+	FIXED_REMOVED_ALL,
 	FIXED_NR
 };
 
@@ -180,7 +182,7 @@ extern const struct node_ops ops_peers, ops_peer_list, ops_peer, ops_self, ops_c
 extern const struct node_ops ops_graph_json, ops_graph_dot, ops_alerts, ops_metrics, ops_metric;
 extern const struct node_ops ops_prom, ops_invite, ops_ipfs_id, ops_ipfs_repo, ops_gc_result;
 extern const struct node_ops ops_kept, ops_scrub, ops_damaged, ops_space, ops_space_all, ops_free;
-extern const struct node_ops ops_backups, ops_backup, ops_journal;
+extern const struct node_ops ops_backups, ops_backup, ops_journal, ops_removed;
 extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,
     ops_files_copies, ops_files_keep, ops_files_conflicts;
 extern const struct node_ops ops_by_name, ops_name, ops_batch;

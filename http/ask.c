@@ -122,6 +122,7 @@ static void on_new_pinned(struct http_request *rq, struct cluster_request *peer_
 	if (removal) {
 		cid_copy(&removal->items[0].pin.cid, &peer_rq->items[0].pin.pin_update);
 		removal->items[0].unpin = removal->items[0].if_pinned = true;
+		cluster_change_of(removal)->is_final = true;
 	}
 	http_ask(rq, removal, on_old_removed);
 }

@@ -155,7 +155,7 @@ static int begin_part(struct pin_reader *reader, const char *text, size_t n, pin
 		return ret;
 	reader->taken = false;
 	reader->at = (struct json_place){ 0 };
-	reader->marked = !reader->separator && strchr("+-#", *text);
+	reader->marked = !reader->separator && strchr("+-?#", *text);
 	reader->at_cell = !reader->marked;
 	return continue_part(reader, text, !reader->is_line && *text == '[' ? 1 : n, fn, arg, e);
 }

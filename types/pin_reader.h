@@ -55,6 +55,8 @@ enum pin_entry {
 	PIN_ENTRY_WHOLE,  /* a complete pin as JSON; missing options get their defaults */
 	PIN_ENTRY_PART,   /* a CID with some options; an existing pin keeps its other options */
 	PIN_ENTRY_REMOVE, /* a line "-CID", which unpins the CID */
+	/* a line "?CID {options}", which is like PIN_ENTRY_WHOLE, but skips a pinned CID */
+	PIN_ENTRY_MISSING,
 };
 
 #define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
@@ -121,7 +123,7 @@ struct pin_reader {
 	bool taken;
 	bool is_line; /* @partial is a line of text, not a JSON value */
 	/* True if the first character of the line in @partial shows that the line does not begin a
-	 * table: + (pin), - (unpin), # (comment) or [ (Markdown link). */
+	 * table: + or ? (pin), - (unpin), # (comment) or [ (Markdown link). */
 	bool marked;
 	bool at_cell;         /* the next character of the line begins a cell */
 	struct json_place at; /* tracks the open brackets and quotes in @partial */

@@ -111,7 +111,20 @@ int reader_name_by_link(struct pin_reader *reader, struct pin_text link)
 	return 0;
 }
 
-/* ---- lines of a batch: "+CID", "+CID {options}" and "-CID" ---- */
+/* ---- lines of a batch: "+CID", "+CID {options}", "?CID {options}" and "-CID" ---- */
+
+/* Other lines that begin with "?" are those of a list, or rows of a table. */
+static bool is_for_missing_pin(struct pin_text text)
+{
+	struct pin_text word;
+	struct cid cid;
+
+	if (!begins(&text, "?"))
+		return false;
+	text.p++, text.n--;
+	word = take_word(&text, " \t{");
+	return begins(&text, "{") && cid_text_parse(word.p, word.n, &cid, NULL) == 0;
+}
 
 static int read_mark(struct pin_reader *reader, struct pin_text text, struct err *e)
 {
@@ -123,8 +136,8 @@ static int read_mark(struct pin_reader *reader, struct pin_text text, struct err
 	word = take_word(&text, " \t{");
 	if (cid_text_parse(word.p, word.n, &cid, e) < 0)
 		return -EINVAL;
-	if (*line == '+' && text.n > 0) {
-		reader->entry = PIN_ENTRY_WHOLE;
+	if (*line != '-' && text.n > 0) {
+		reader->entry = *line == '?' ? PIN_ENTRY_MISSING : PIN_ENTRY_WHOLE;
 		return pin_json_decode_document(text.p, text.n, reader->start.line,
 						reader->start.column + (size_t)(text.p - line),
 						&cid, &reader->pin, &reader->mode, &reader->keys,
@@ -550,7 +563,8 @@ static int read_line(struct pin_reader *reader, struct pin_options *options, str
 		return 0;
 	if (begins(&text, "//"))
 		return err_set(e, -EINVAL, NOT_PINNED);
-	if (strchr("+-", *text.p) && (text.n == 1 || !isblank((unsigned char)text.p[1])))
+	if ((strchr("+-", *text.p) && (text.n == 1 || !isblank((unsigned char)text.p[1]))) ||
+	    is_for_missing_pin(text))
 		return read_mark(reader, text, e);
 	/* The line may be an item of a Markdown list. */
 	if (text.n > 1 && strchr("-*+", *text.p) && isblank((unsigned char)text.p[1])) {
@@ -588,7 +602,8 @@ int reader_line(struct pin_reader *reader, const char *text, size_t n, struct er
 				      e);
 	if (ret == 0 && !reader->separator && memchr(text, '\n', n)) /* which is no table */
 		return err_set(e, -EINVAL, "a quotation mark in this line is not closed");
-	if (ret < 0 || !cid_defined(&reader->pin.cid) || reader->entry == PIN_ENTRY_WHOLE)
+	if (ret < 0 || !cid_defined(&reader->pin.cid) || reader->entry == PIN_ENTRY_WHOLE ||
+	    reader->entry == PIN_ENTRY_MISSING)
 		return ret; /* all options of "+CID {options}" were in the document */
 	return pin_options_finish(&options, e);
 }

@@ -115,6 +115,11 @@ struct journal *cluster_audit(const struct cluster *cluster)
 	return cluster->audit;
 }
 
+struct removal_log *cluster_removal_log(const struct cluster *cluster)
+{
+	return cluster->removal_log;
+}
+
 struct journal *cluster_events_log(const struct cluster *cluster)
 {
 	return cluster->events_log;

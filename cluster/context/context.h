@@ -53,6 +53,7 @@ struct cluster {
 	struct monitor *monitor;
 
 	struct journal *audit, *events_log;
+	struct removal_log *removal_log; /* The pins that users have removed, for an undo. */
 	struct backups *backups;
 	/* These two count unpins, to detect a mass removal, such as a mistaken `rm *`.
 	 * - @removal_limit counts the unpins by this peer's users, and refuses those over the

@@ -28,6 +28,7 @@ struct kubo_config;
 struct mbox;
 struct monitor_config;
 struct pace;
+struct removal_log;
 struct store;
 struct tracker;
 struct tracker_config;
@@ -93,6 +94,9 @@ struct journal *cluster_audit(const struct cluster *cluster);
 
 /* Returns the event log, which the mount shows as the file `events`. */
 struct journal *cluster_events_log(const struct cluster *cluster);
+
+/* Returns the log of the pins that users have removed through this peer. */
+struct removal_log *cluster_removal_log(const struct cluster *cluster);
 
 /* Returns the tracker, which makes Kubo follow the pinset, or NULL in offline mode. */
 struct tracker *cluster_tracker(const struct cluster *cluster);

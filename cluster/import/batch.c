@@ -142,6 +142,18 @@ static bool is_listed_as_direct(const struct batch *batch)
 	       !(reader->keys.given & ~listed) && batch->defaults.keys.given == 0;
 }
 
+/* Returns whether the entry has all keys of a stored pin, and they agree, so that it can be stored
+ * as it is. Other entries get the defaults and the checks of a document. */
+static bool is_as_stored(const struct pin_reader *reader, const struct pin *pin)
+{
+	const bool has_holders = pin->n_allocations > 0 || pin->type == PIN_TYPE_META;
+
+	return reader->keys.present == PIN_KEY_ALL && pin->timestamp != PIN_TIME_UNSET &&
+	       pin_mode(pin) == reader->mode && pin->n_user_allocations == 0 &&
+	       pin_factors_agree(pin->replication_min, pin->replication_max) &&
+	       (pin_is_for_all(pin) || has_holders);
+}
+
 static int keep_item(struct batch *batch, const struct pin *pin)
 {
 	/* On the page, an object is an edit: it changes only the options that it has. */
@@ -169,6 +181,9 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 		if (batch->reader.is_listed)
 			whole.n_allocations = 0;
 	}
+	item.reverts = batch->reader.entry == PIN_ENTRY_MISSING; /* with item.left == 0 */
+	/* An undo keeps the holders that are down, because they can have the only copies. */
+	item.as_it_was = item.reverts && is_as_stored(&batch->reader, pin);
 	if (!item.unpin)
 		add_defaults(&batch->defaults, &item, &whole);
 	item.touch = part && !(item.keys.given & ~(unsigned)(PIN_KEY_CID | PIN_KEY_MODE));

@@ -25,6 +25,7 @@
 #include "cluster/context/request.h"
 #include "cluster/safety/backup.h"
 #include "consensus/consensus.h"
+#include "util/spool.h"
 
 /* An iterator over the items of a batch that is too large for memory. */
 struct cluster_source {
@@ -92,6 +93,9 @@ struct cluster_change {
 	/* Before each unpin, ask the hook retain_pin for a pin to store in place of the removal
 	 * (cluster/context/hooks.h). A folder of files/ then becomes an earlier version. */
 	bool retains;
+	/* The unpins are part of another operation, such as an import, so state/removed does not
+	 * offer to undo them (cluster/safety/removal_log.h). */
+	bool is_final;
 	/* If this static text is set, the audit log gets one line with it as the operation, in
 	 * place of a line for each pin. */
 	const char *summary;
@@ -141,6 +145,7 @@ struct cluster_change {
 	struct buf audit;                   /* lines for the audit, one per change */
 	struct candidates_view *candidates; /* the members when the request started */
 	struct sorted *sorted;              /* the changes computed from @source */
+	struct spool removed_many;          /* replaces @removed if @source is used */
 	/* Sharded content is split into several pins, its parts (sharded.h). If the request unpins
 	 * such content, this field tracks the parts to unpin with it. */
 	struct sharded *sharded;

@@ -10,20 +10,34 @@
 #include "cluster/pins/pinning.h"
 #include "cluster/pins/sharded.h"
 #include "cluster/safety/removal_limit.h"
+#include "cluster/safety/removal_log.h"
 #include "store/pinset.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
 #include "types/versions/version_info.h"
 #include "util/clock.h"
 
+static int note_removed_of_many(struct cluster_change *change, const struct pin *pin)
+{
+	struct buf line = BUF_INIT(0);
+	int r = pin_json_line(pin, &line);
+
+	if (r == 0)
+		r = buf_byte(&line, '\n');
+	if (r == 0)
+		r = spool_append(&change->removed_many, line.data, line.len);
+	buf_deinit(&line);
+	return r;
+}
+
 static int note_change(struct cluster_change *change, const struct pin *before,
 		       const struct pin *after)
 {
 	int r;
 
-	if (change->source
-		.next) /* large batches have one line in total, and a dump of the old pinset */
-		return 0;
+	/* In the audit, a large batch has one line in total, which names a dump. */
+	if (change->source.next)
+		return after ? 0 : note_removed_of_many(change, before);
 	r = pin_json_change(before, after, &change->audit);
 	if (r == 0 && !after)
 		r = pin_json_line(before, &change->removed);
@@ -235,6 +249,16 @@ int change_count_removals(struct cluster_change *change, const struct store_txn 
 
 	change->counted = r < 0 ? 0 : removals;
 	return r;
+}
+
+void change_log_removals(struct cluster_change *change, const void *pins, size_t n)
+{
+	const struct cluster *cluster = change->rq.cluster;
+	const struct cluster_who *who = &change->rq.who;
+
+	if (n > 0 && change->kind == CHANGE_ASKED && !change->is_final &&
+	    !peerid_equal(&who->peer, &cluster->opt.self))
+		removal_log_add(cluster->removal_log, who, pins, n);
 }
 
 void change_uncount_removals(struct cluster_change *change)

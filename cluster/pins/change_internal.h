@@ -55,6 +55,10 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e);
 
+/* Records the pins that @change removes for state/removed, if a user has asked for their removal.
+ * The @n bytes at @pins are their lines in a dump. Any thread may call it. */
+void change_log_removals(struct cluster_change *change, const void *pins, size_t n);
+
 /* Undoes change_count_removals, for a request that has failed or is a dry run. Runs on the loop's
  * thread, or on the thread of change_decide_item.
  *

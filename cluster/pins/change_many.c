@@ -90,6 +90,10 @@ static int change_many_allow(void *arg, const struct store_txn *txn, struct err 
 		return -ECANCELED; /* many_done makes it a success */
 	if (r == 0 && store_info(txn)->pins > 0)
 		r = dump_before_change(cluster, "batch", &change->before, e);
+	/* This precedes the commit, because a batch that a crash interrupts is finished later. */
+	if (r == 0)
+		change_log_removals(change, change->removed_many.data, change->removed_many.len);
+	spool_deinit(&change->removed_many);
 	return r;
 }
 
@@ -135,6 +139,7 @@ void change_many_start(struct cluster_change *change)
 	struct cluster *cluster = change->rq.cluster;
 
 	cluster->large_changes++;
+	change->removed_many.folder = cluster->opt.data_folder;
 	change->rq.batch = (struct store_batch){ .fn = many_job, .done = many_done };
 	cluster->consensus->ops->run(cluster->consensus, &change->rq.batch);
 }

@@ -187,7 +187,7 @@ static int collect(struct attempt *attempt, struct err *e)
 static int give_up_and_collect(struct attempt *attempt, struct err *e)
 {
 	int r = removal_unpin(attempt->folders, earlier_versions_cids(attempt->versions),
-			      attempt->versions->n_pinned, attempt->who, e);
+			      attempt->versions->n_pinned, true, attempt->who, e);
 
 	if (r < 0)
 		return r;

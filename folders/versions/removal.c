@@ -1,6 +1,7 @@
 #include "folders/versions/removal.h"
 
 #include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
 #include "folders/versions/versions.h"
@@ -8,7 +9,7 @@
 
 #define UNPINS_AT_ONCE 256
 
-int removal_unpin(struct folders *folders, const struct cid *cids, size_t n,
+int removal_unpin(struct folders *folders, const struct cid *cids, size_t n, bool is_final,
 		  const struct cluster_who *who, struct err *e)
 {
 	int r = 0;
@@ -17,8 +18,10 @@ int removal_unpin(struct folders *folders, const struct cid *cids, size_t n,
 		struct cluster_request *rq =
 		    versions_removal_new(&cids[i], n - i < UNPINS_AT_ONCE ? n - i : UNPINS_AT_ONCE);
 
-		if (rq)
+		if (rq) {
 			rq->who = *who;
+			cluster_change_of(rq)->is_final = is_final;
+		}
 		r = blocking_request(folders, rq, e);
 	}
 	return r;

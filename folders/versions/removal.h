@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct cid;
@@ -14,9 +15,10 @@ struct cluster_who;
 struct err;
 struct folders;
 
-/* Removes the @n earlier versions @cids from the pinset on behalf of @who. Returns 0, -EBUSY if one
- * of them has become a present version, or another -errno. Some may be gone after a failure. */
-int removal_unpin(struct folders *folders, const struct cid *cids, size_t n,
+/* Removes the @n earlier versions @cids from the pinset on behalf of @who. With @is_final,
+ * state/removed does not list them. Returns 0, -EBUSY if one of them has become a present version,
+ * or another -errno. Some may be gone after a failure. */
+int removal_unpin(struct folders *folders, const struct cid *cids, size_t n, bool is_final,
 		  const struct cluster_who *who, struct err *e);
 
 /* Implements content_cluster.end_records. */

@@ -35,6 +35,22 @@ setup_file() {
 	cmp "$(home_of 1)/pins.json" <(grep -vF "$removed" "$(mnt 2)/state/export")
 }
 
+@test "the pins of a large batch come back on all members" {
+	local dump=$BATS_TEST_TMPDIR/dump at
+	at=$(mnt 2)
+	dump_lines 5000 many >"$dump"
+	cids <"$dump" | sed 's/^/-/' >"$dump.unpins"
+	cp "$dump" "$at/batch"
+	cp "$at/state/export" "$dump.before"
+	allow_all "$at"
+	cp "$dump.unpins" "$at/batch"
+	pins_are 30 "$at"
+	cp "$at/state/removed" "$at/batch"
+	wait_for 20 cmp "$dump.before" "$(mnt 3)/state/export"
+	cp "$dump.unpins" "$at/batch"
+	wait_for 20 agree 1 2 3
+}
+
 # answered SECONDS ERROR CMD...: succeeds if CMD fails with this error within that time.
 answered() {
 	refused "$2" timeout $(($1 * PINFS_SLOW)) "${@:3}"

@@ -322,3 +322,30 @@ TEST_WITH(an_import_that_raises_the_factors_adds_copies, setup, teardown)
 	assert_int_equal(0, run(f, cluster_import_new(im, false)));
 	assert_on(f, 1, "432");
 }
+
+TEST_WITH(an_undo_keeps_the_holders_although_other_peers_have_more_space, setup, teardown)
+{
+	struct fix *f = *state;
+
+	open_cluster(f);
+	see_peers(f, 2);
+	assert_int_equal(0, pin(f, 1));
+	assert_int_equal(0, run(f, change_of(1, true)));
+	see_peers(f, 4);
+	assert_int_equal(0, undo_removals(f));
+	assert_on(f, 1, "21");
+}
+
+TEST_WITH(an_undo_keeps_a_holder_that_is_down, setup, teardown)
+{
+	struct fix *f = *state;
+
+	open_cluster(f);
+	see_peers(f, 2);
+	assert_int_equal(0, pin(f, 1));
+	assert_int_equal(0, run(f, change_of(1, true)));
+	fall_silent(f, 2);
+	assert_int_equal(-ENOSPC, pin(f, 2));
+	assert_int_equal(0, undo_removals(f));
+	assert_on(f, 1, "21");
+}

@@ -82,6 +82,18 @@ TEST_WITH(the_parts_go_with_their_meta_pin, setup, teardown)
 	assert_true(pinned(f, 1));
 }
 
+TEST_WITH(an_undo_brings_the_parts_back_with_their_meta_pin, setup, teardown)
+{
+	struct fix *f = *state;
+
+	open_cluster(f);
+	add_content(f, META, "big", PIN_TIME_UNSET);
+	assert_int_equal(0, unpin(f, META));
+	assert_int_equal(0, undo_removals(f));
+	assert_int_equal(SHARDS + 2, count(f));
+	assert_int_equal(-EBUSY, unpin(f, SHARD + 3));
+}
+
 TEST_WITH(parts_whose_meta_pin_is_missing_can_be_removed, setup, teardown)
 {
 	struct fix *f = *state;
