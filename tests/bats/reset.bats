@@ -246,7 +246,7 @@ saved() {
 	pins_same "$exported"
 }
 
-@test "the README has the command that takes removed pins from audit" {
+@test "the README has the command that brings removed pins back" {
 	local changed
 	jq -c '.name = "it'"'"'s \"new\"\n\t" | .metadata = {"a \"b\"": "c\nd"}' "$dump" >"$dump.names"
 	import_dump "$dump.names"
@@ -257,7 +257,7 @@ saved() {
 	grep -v "$changed" "$exported" >"$exported.rest"
 	cids <"$dump" | tail -n 2 | sed 's/^/-/' >"$M/batch"
 	rm "${M:?}/pins/$(cids <"$dump" | sed -n 2p).json"
-	sed -n '/^    jq/,/batch$/p' "$M/README" >"$BATS_TEST_TMPDIR/undo.sh"
+	grep -o 'cp state/removed batch' "$M/README" >"$BATS_TEST_TMPDIR/undo.sh"
 	(cd "$M" && bash -e "$BATS_TEST_TMPDIR/undo.sh")
 	pins_are 30
 	cmp "$exported.rest" <(grep -v "$changed" "$M/state/export")

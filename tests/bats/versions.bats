@@ -262,7 +262,7 @@ within_an_hour() {
 	save doc second
 	wait_for 20 is_stored
 	rm -r "$F/doc~versions"
-	(cd "$M" && eval "$(grep -A 1 "jq -nc 'INDEX" README)")
+	cp "$M/state/removed" "$M/batch"
 	wait_for 5 grep -rx first "$F/doc~versions"
 }
 
