@@ -80,6 +80,14 @@ has_option() {
 	at alice 'diff <(sort ~/pins.json) <(sort state/export) && grep -x bread files/notes/list.txt'
 	wait_for 30 same_pinsets
 	wait_for 30 kubo_has_all bob
+
+	stage "one cp undoes rm pins/*, on both machines"
+	at alice 'cp state/export ~/before-rm && rm pins/*'
+	wait_for 30 prints bob 'cd ~/pinfs; ls pins/ && ls files/' ''
+	at alice 'cp state/removed batch && cmp ~/before-rm state/export'
+	wait_for 30 same_pinsets
+	wait_for 30 kubo_has_all bob
+	wait_for 30 at bob 'grep -x bread ~/pinfs/files/notes/list.txt'
 }
 
 @test "the examples of docs/pins.md work in order" {
@@ -87,7 +95,7 @@ has_option() {
 	page_open docs/pins.md
 
 	stage "each write replaces the options by a row of the table, but one machine cannot keep two copies"
-	type_until 'sed -i'
+	type_until 'ls by-name/'
 	has_option '{"name":"report"}' '.name == "report"'
 	has_option '{"expire_in":"90d"}' '.name == "" and ((.expire_at[:19] + "Z" | fromdate) - now) / 86400 > 89'
 	has_option '{"metadata":{"owner":"sales"}}' '.metadata.owner == "sales" and .expire_at[:4] == "0001"'
@@ -96,8 +104,8 @@ has_option() {
 	at alice 'head -n 1 why | grep "not enough peers"'
 	has_option '{"name":"report"}' true
 
-	stage "the renamed pin is found by its name, and a retry is accepted"
-	type_until @tsv
+	stage "the pin is found by its name, and a retry is accepted"
+	type_until peername
 	wait_for 30 at alice 'test -e "status/by/pinned/$CID.json"'
 	type_until new.csv
 	at alice 'echo 1 >"status/$CID.json"'
@@ -111,7 +119,7 @@ has_option() {
 	type_next
 	at alice 'rm "pins/$CID.json"; echo new >files/photos/file; sync files/'
 	type_until merge
-	wait_for 30 prints alice 'cat files/report-2026 files/photos/file' $'Annual report\nold'
+	wait_for 30 prints alice 'cat files/report files/photos/file' $'Annual report\nold'
 
 	stage "the merge brings back a pin, and keeps a newer one"
 	at alice 'rm "pins/$CID.json"; echo {} >pins/bafkqaaa.json'
@@ -119,16 +127,19 @@ has_option() {
 	at alice 'test -e "pins/$CID.json" -a -e pins/bafkqaaa.json; sort state/export >~/before-reset'
 
 	stage "the reset empties a machine that is alone, and the last dump undoes it"
-	type_until '$DUMP'
+	type_until state/removed
 	prints alice 'ls pins/' ''
-	at alice 'DUMP=$(ls backups/ | tail -n 1)'
-	type_until audit
-	at alice 'sort state/export | cmp - ~/before-reset'
+	at alice 'cp "backups/$(ls backups/ | tail -n 1)" state/import; sort state/export | cmp - ~/before-reset'
 
 	stage "a removed pin returns with its options"
-	at alice 'cp "pins/$CID.json" ~/removed.json; rm "pins/$CID.json"'
-	type_until restore.json
+	at alice 'cp state/removed batch; cp "pins/$CID.json" ~/removed.json; rm "pins/$CID.json"'
+	type_until backups/
 	at alice 'cmp "pins/$CID.json" ~/removed.json'
+
+	stage "the last list in backups/ undoes a reset"
+	at alice 'sort state/export >~/before-reset; rm -r state; SAVED=$(ls backups/ | tail -n 1)'
+	type_until allocations
+	at alice 'sort state/export | cmp - ~/before-reset'
 
 	stage "the imports for a new cluster are accepted; procedures.bats and admin_commands.bats check their effects"
 	type_rest
