@@ -676,9 +676,8 @@ has the command that brings them back, for a day or until you write
 *rm -r* in _NAME~versions/_ *purges* earlier versions, without reading their
 content. If unstored changes need the version, the command waits until they are
 stored, or fails with EBUSY. Other programs, which remove a folder file by file,
-get EROFS, and can remove the pin in _pins/_ instead. For an hour, unless Kubo
-collects garbage, the command "undo rm" in _README_ brings removed versions
-back.
+get EROFS, and can remove the pin in _pins/_ instead. Until Kubo collects
+garbage, _state/removed_ of *pinfs-tree*(7) brings removed versions back.
 
 The space becomes free on each peer when its records have ended and its Kubo has
 collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of

@@ -558,8 +558,8 @@ A change of the pinset survives SIGKILL and a power failure once its call has
 succeeded. That call is the *write*(2) that completes a pin, the *utimensat*(2)
 or *close*(2) of *touch*, *unlink*(2), or the *close*(2) or *fsync*(2) of a dump
 or a batch. For changes in _files/_, see *pinfs-files*(7). A crash of the
-machine can lose the last lines of _audit_ and _events_, and a crash of *pinfs*
-the last second of _events_.
+machine can lose the last lines of _audit_, _events_ and _state/removed_, and a
+crash of *pinfs* the last second of _events_.
 
 *Content* is on disk when its status is _pinned_, if Kubo runs on the same
 machine, also in a container. Kubo does not sync its blocks, so *pinfs* syncs
@@ -719,6 +719,9 @@ _lmdb/last-save_
 _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
 	The mount shows these under the same names. Older lines are in _audit.old_
 	and _events.old_, and still older changes in _audit.kept_.
+
+_lmdb/removed_, _lmdb/removed.old_
+	These have the removed pins for _state/removed_, in up to 256 MiB.
 
 _lmdb/files/log/_
 	This log has the changes in _files/_ that are not stored yet. Only *pinfs*

@@ -390,7 +390,8 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 
 *audit_days* = 90; above 0
 	A peer that has run for a day deletes lines of _audit_ at this age, in whole
-	files. Full files of 16 MiB are rotated out earlier.
+	files. Full files of 16 MiB are rotated out earlier. The same age applies to
+	_state/removed.all_.
 
 *commit_deadline* = "30s"; from "1s" to "1h"
 	A change of pins in the mount fails with ETIMEDOUT after this time, with

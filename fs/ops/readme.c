@@ -90,9 +90,12 @@ static int render_readme(struct call *call, uint64_t ino, struct buf *out, int64
 	if (r < 0)
 		return r;
 	if (program_started_by_run())
-		return buf_printf(
-		    out, "Manual: %s PAGE, with pinfs, pinfs-files, pinfs-tree or pinfs.json.\n",
-		    program_man_command());
-	return buf_str(out, "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs.json(5).\n");
+		return buf_printf(out,
+				  "Manual: %s PAGE, with pinfs, pinfs-files, pinfs-tree, "
+				  "pinfs-http or pinfs.json.\n",
+				  program_man_command());
+	return buf_str(
+	    out,
+	    "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs-http(7), pinfs.json(5).\n");
 }
 TEXT_OPS(readme);

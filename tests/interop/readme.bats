@@ -42,6 +42,14 @@ has_option() {
 		at alice "echo '$1' >pins/\$CID.json; jq -e '$2' pins/\$CID.json"
 }
 
+# type_with_last_time TEXT: runs the commands up to the next one with the text. That one gets, as $TIME, the last time
+# that the command before it has printed.
+type_with_last_time() {
+	type_until "$1"
+	at alice "TIME=$(grep -o '20[0-9T-]*Z[^/]*' <<<"$printed" | tail -n 1)"
+	type_next
+}
+
 @test "the examples of the README work in order" {
 	page_open README.md
 
@@ -150,7 +158,21 @@ has_option() {
 	type_rest
 	page_open docs/files.md
 
-	stage "the folder has two copies, and its removed file and the folder itself come back"
+	stage "the folder has two copies, and its deleted file comes back"
+	type_until status/copies
+	type_until 'cd ~/pinfs'
+	at alice 'rm files/trip/ticket.txt'
+	type_with_last_time 'cp -a'
+
+	stage "its overwritten file and the folder itself come back"
+	type_until 'grep -l'
+	at alice 'sync files/trip; echo oops >files/trip/ticket.txt'
+	type_with_last_time 'cp -a'
+	type_until 'sync files/'
+	at alice 'sync files/trip; rm -r files/trip'
+	type_with_last_time mv
+	type_until 'files/~versions'
+	at alice 'sync files/trip; TIME=$(date -u +%FT%T.%3NZ)'
 	type_until 'Leave on Tuesday'
 	at alice 'jq -se "any(.name == \"trip\" and .replication_factor_max == 2 and .metadata.replaced == null)" state/export'
 	wait_for 30 same_pinsets
@@ -169,7 +191,10 @@ has_option() {
 	prints alice 'ls files/trip' 'hotel.txt  plan.txt  ticket.txt'
 
 	stage "the space of a deleted folder is shown and freed, and the other files outlast that"
-	for heading in "See what fills the disk" "Free the space of a folder" "Free the rest" "Choose the folders of a machine"; do
+	at alice 'mkdir files/{films,music}; echo tune >files/music/song; head -c 5MB /dev/urandom >files/films/holiday.mp4
+		sync files/; rm -r files/films; grep full status/summary'
+	wait_for 60 prints bob 'grep music status/copies' '2/2 bafy... music'
+	for heading in "Free the space of a folder" "Free the rest" "Choose the folders of a machine"; do
 		page_open docs/space.md "$heading"
 		type_rest
 	done

@@ -108,6 +108,7 @@ cluster/safety/backup.h
 cluster/safety/complete.h
 cluster/safety/dismissals.h
 cluster/safety/dumps.h
+cluster/safety/removal_log.h
 cluster/safety/rights.h
 cluster/shown.h
 cluster/usage/report.h
