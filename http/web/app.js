@@ -6,12 +6,11 @@ import * as files from './files.js';
 import * as overview from './overview.js';
 import { closeDialogs, fail, say } from './page.js';
 import { json } from './peer.js';
-import * as peers from './peers.js';
 import * as pins from './pins.js';
 import * as space from './space.js';
 import { visible } from './words.js';
 
-const pages = { files, overview, pins, peers, space, backup };
+const pages = { files, overview, pins, space, backup, machines: overview, peers: overview };
 const main = document.getElementById('main');
 let peer = '';
 let first; // the page of the bare address, once that is known

@@ -11,7 +11,7 @@ async function setCopies(name, copies) {
 	await post('copies', name, { copies }).catch((error) => {
 		throw error.status !== NO_ROOM || copies === ALL ? error : Object.assign(
 			new Error(`${shown(name)} cannot be kept on ${count(copies, 'machine')}, because fewer are running and have room for it. Choose a lower number, or add a machine.`),
-			{ link: { text: 'Show the peers', href: '#peers' } });
+			{ link: { text: 'Show the machines', href: '#machines' } });
 	});
 }
 

@@ -4,8 +4,8 @@ import { json, keep } from './peer.js';
 import { nameOf } from './words.js';
 
 /** The button that opens the dialog. */
-export function addMachineButton(kind) {
-	return button('Add a machine', kind, addMachine);
+export function addMachineButton() {
+	return button('Add a machine', '', addMachine);
 }
 
 async function addMachine() {

@@ -1,29 +1,74 @@
-// The table of the overview, with a row for each machine: how far it is behind, its space, and its last check.
-import { element, showRows, table, time } from './page.js';
-import { clock, count, listed, nameOf, number, size } from './words.js';
+// The section "Machines" of the overview. Each row says how far a machine is behind, its free space, and its last check.
+import { connectionPicture } from './connections.js';
+import { addMachineButton } from './invite.js';
+import { openMachine } from './machine.js';
+import { ask, button, element, say, showRows, table, time, update } from './page.js';
+import { json, request } from './peer.js';
+import { clock, count, fromNow, listed, nameOf, number, size } from './words.js';
 
-const COLUMNS = ['Machine', 'State', 'Free space', 'Last check of all copies'];
+const COLUMNS = ['Machine', 'State', 'Free space', 'Last check of all copies', 'Actions'];
 
 export function machineList() {
-	const node = table('Machines', COLUMNS);
+	const list = table('Machines', COLUMNS);
+	const heading = element('h2', { id: 'machines', tabindex: -1 }, 'Machines');
+	const repin = button('Replace lost copies', 'edits', replaceCopies, { hidden: true });
+	const disks = button('Balance disks', 'edits', balance, { hidden: true });
+	const drawing = element('div');
+	const connections = element('details', { hidden: true }, element('summary', {}, 'Connections'), drawing);
+	const node = element('section', {}, element('div', { class: 'bar' }, heading, repin, disks, addMachineButton()), list, connections);
 
-	/** @tally is undefined until the machines have answered. */
+	/** @peers is undefined while it is unknown, and @tally until the machines have answered. */
 	function show(peers, tally) {
-		const rows = peers.map((peer) => ({
+		repin.hidden = !peers?.some(({ allocated }) => allocated > 0); // only machines that are offline have that key
+		disks.hidden = connections.hidden = !peers || peers.length < 2;
+		if (!peers) {
+			list.tBodies[0].replaceChildren();
+			return;
+		}
+		const sorted = [...peers].sort((a, b) => b.self - a.self || nameOf(a).localeCompare(nameOf(b)));
+		const rows = sorted.map((peer) => ({
 			peer, machine: tally?.machines[peer.id], noun: tally?.other_pins > 0 ? 'pin' : 'folder',
 			folders: tally?.folders, unstored: peer.self && tally ? tally.unstored : [],
 		}));
 
-		rows.sort((a, b) => b.peer.self - a.peer.self || nameOf(a.peer).localeCompare(nameOf(b.peer)));
-		showRows(node.tBodies[0], rows, ({ peer }) => peer.id, (row) => [
-			['name', nameOf(row.peer), row.peer.self && element('span', { class: 'muted' }, ' (this peer)')],
-			['status progress', stateOf(row), row.unstored.map(note)],
-			['size', row.peer.total === null ? '' : `${size(Math.max(row.peer.total - row.peer.used, 0))} free`],
-			['checked muted', row.peer.checked === undefined ? 'unknown' : time(row.peer.checked) || 'not yet'],
-		]);
+		showRows(list.tBodies[0], rows, ({ peer }) => peer.id, cells);
+		update(drawing, connectionPicture(sorted));
 	}
 
-	return { node, show };
+	return { node, heading, show };
+}
+
+function cells(row) {
+	const { self, maintenance, used, total, full, checked } = row.peer;
+
+	return [
+		['name', nameOf(row.peer), self && element('span', { class: 'muted' }, ' (this machine)')],
+		['status progress', stateOf(row), maintenance && note(`It is in maintenance until ${clock(maintenance)}.`), row.unstored.map(note)],
+		['size', total !== null && [`${size(Math.max(total - used, 0))} free`, full && note(`full ${fromNow(full)}`)]],
+		['checked muted', checked === undefined ? 'unknown' : time(checked) || 'not yet'],
+		['tools', button('Details', 'quiet', () => openMachine(row.peer), { 'aria-label': `Details of ${nameOf(row.peer)}`, 'aria-haspopup': 'dialog' })],
+	];
+}
+
+async function replaceCopies() {
+	await request('POST', 'peers/repin');
+	say('The other machines make the missing copies.');
+}
+
+/** Moves content to emptier disks, for example after a machine was added. */
+async function balance() {
+	const { running, bytes } = await json('GET', 'peers/balance');
+	const order = async (text, done) => {
+		await request('POST', `peers/balance/${text}`);
+		say(done);
+	};
+
+	if (running)
+		ask('Stop balancing?', `${size(bytes)} are still to move to emptier disks.`, 'Stop',
+			() => order(0, 'No more content moves.'));
+	else
+		ask('Balance the disks?', `About ${size(bytes)} move from fuller disks to emptier ones. Each copy is deleted only when the new one exists.`,
+			'Balance', () => order(1, 'Content moves to emptier disks.'));
 }
 
 function note(text) {
@@ -48,10 +93,9 @@ function stateOf({ peer, machine, noun, folders }) {
 	return [label('good', 'up to date'), noun === 'folder' && machine.wanted < folders && note(`It keeps ${number(machine.wanted)} of ${count(folders, noun)}.`)];
 }
 
-function offline({ since, maintenance }, lacking, noun) {
+function offline({ since }, lacking, noun) {
 	return [
 		label('', since ? `offline since ${clock(since)}` : 'offline'),
-		maintenance && note(`It is in maintenance until ${clock(maintenance)}.`),
 		lacking?.count > 0 && note(`When it returns, it gets ${noun === 'folder' ? `the changes of ${listed(lacking.names, lacking.count)}` : count(lacking.count, noun)}.`),
 	];
 }

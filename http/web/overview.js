@@ -1,7 +1,6 @@
 // The overview: whether the files are safe, the problems, the age of the backup, the machines, the conflicts, and the latest changes.
 import { conflictList } from './conflicts.js';
 import { eventLog } from './events.js';
-import { addMachineButton } from './invite.js';
 import { latestChanges } from './latest.js';
 import { machineList } from './machines.js';
 import { element, update } from './page.js';
@@ -10,6 +9,8 @@ import { problemList } from './problems.js';
 import { dailyState, lastBackup } from './saves.js';
 import { problemsOf, verdict } from './verdict.js';
 import { count, number } from './words.js';
+
+const MACHINES = ['#machines', '#peers']; // Both fragments lead to the section "Machines".
 
 export function show(main, query, signal) {
 	const answer = element('div', { role: 'status' }, banner(verdict([]), []));
@@ -23,8 +24,7 @@ export function show(main, query, signal) {
 		', or copy into the folder files/ of the mount.');
 	const facts = {}; // the latest replies; a large pinset is counted for seconds
 
-	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer, backup,
-		element('div', { class: 'bar' }, element('h2', {}, 'Machines'), addMachineButton('')), machines.node,
+	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer, backup, machines.node,
 		firstSteps, conflictList(signal), pinCounters, changes.node, events.node);
 
 	function refresh() {
@@ -32,16 +32,15 @@ export function show(main, query, signal) {
 
 		update(backup, saves && [lastBackup(saves), ` ${dailyState(saves)} `,
 			element('a', { href: '#backup' }, saves.daily > 0 ? 'Show the snapshots' : 'Turn them on')]);
+		machines.show(peers, tally);
 		if (!state || !peers) {
 			update(answer, banner(verdict([]), []));
-			machines.node.tBodies[0].replaceChildren();
 			return;
 		}
 		const problems = problemsOf(state, peers, pins);
 
 		update(answer, banner(verdict(problems, peers, tally, pins), problems));
 		firstSteps.hidden = state.pins.of > 0 || state.files;
-		machines.show(peers, tally);
 		pinCounters.hidden = tally ? tally.other_pins === 0 : state.files || state.pins.of === 0;
 		update(figures, figuresOf(state, pins));
 	}
@@ -63,6 +62,11 @@ export function show(main, query, signal) {
 		}, signal);
 	}
 
+	function scroll() {
+		if (MACHINES.includes(location.hash))
+			machines.heading.focus();
+	}
+
 	follow('state', 'web/state');
 	follow('saves', 'web/saves');
 	follow('peers', 'web/peers', () => true);
@@ -70,6 +74,8 @@ export function show(main, query, signal) {
 	follow('pins', 'web/pins?sort=status&limit=1&versions=hide', (pins) => !pins.known);
 	keep(events.load, signal);
 	keep(changes.load, signal);
+	scroll();
+	return scroll;
 }
 
 function banner({ kind, text }, problems) {

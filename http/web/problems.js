@@ -13,7 +13,7 @@ const NAMED_MAX = 100;
 
 const LINKS = {
 	show_failed_pins: ['Show the failed pins', '#pins?status=error'],
-	show_peers: ['Show the peers', '#peers'],
+	show_peers: ['Show the machines', '#machines'],
 	import: ['Show the backups', '#backup'],
 };
 

@@ -101,7 +101,7 @@ overview() {
 		order button Bring them back, button Dismiss
 		gone button Free
 		shots alarm-vanished
-		open peers
+		click button Details of
 		click button Free up space
 		click button Delete unused content
 		wait 3 removed folders can then no longer be brought back

@@ -452,14 +452,17 @@ undo_latest() {
 		wait dialog first
 		wait cell pinned
 		tree
-		open peers
-		wait rowheader alpha (this peer)
+		open machines
+		wait rowheader alpha (this machine)
+		tree
+		click button Details of alpha
+		wait dialog alpha
 		tree
 	EOF
-	grep -qx "rowheader alpha (this peer)" "$shown"
+	grep -qx "rowheader alpha (this machine)" "$shown"
 	grep -q '^cell pinned' "$shown"
-	grep -qx 'cell none' "$shown" # the peers to which it is connected
-	grep -qx 'main Peers' "$shown"
+	grep -qx 'StaticText none' "$shown" # the machines to which it is connected
+	grep -qx 'main Overview' "$shown"
 	run ! grep -q '^image <img' "$shown"
 }
 
@@ -517,9 +520,10 @@ undo_latest() {
 		wait link a long name
 		shot $shots/phone-pins.png
 		overflow
-		open peers
-		wait rowheader alpha
-		shot $shots/phone-peers.png
+		open machines
+		click button Details of alpha
+		wait dialog alpha
+		shot $shots/phone-machine.png
 		overflow
 		open backup
 		wait button Save the list on this peer

@@ -94,7 +94,7 @@ is_balanced() {
 	stage "a third of the content moves to a new host, which was announced, and continues after a restart"
 	if command -v chromium >/dev/null; then # the same by the web page
 		on 2 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
-			open peers
+			open machines
 			wait rowheader host3
 			shot ${PINFS_SHOTS:-$BATS_TEST_TMPDIR}/balance.png
 			click button Balance disks

@@ -39,11 +39,11 @@ browse() {
 	# shellcheck disable=SC2094 # it waits for the output
 	{
 		printf '%s\n' "open overview" "wait Nothing is stored yet" "click button Add a machine" "wait can read and change all files" "press Escape" \
-			"open peers" "wait rowheader host1" "click button Add a machine" "wait The new machine will appear here" \
+			"open machines" "wait rowheader host1" "click button Add a machine" "wait The new machine will appear here" \
 			"click button Copy the command" "wait Copied the command." "shots invitation" tree address
-		wait_for 30 grep -x '#peers' "$D/shown"
+		wait_for 30 grep -x '#machines' "$D/shown"
 		CLUSTER_PEERNAME=laptop ours_start 2 --join "$(sed -n 's/^StaticText .*--join //p' "$D/shown")" >"$D/start" 2>&1
-		printf '%s\n' "wait has joined the cluster." "shots joined" "press Escape" "wait cell all others" "shots peers"
+		printf '%s\n' "wait has joined the cluster." "shots joined" "press Escape" "click button Details of laptop" "wait all others" "shots machine"
 	} | browse >"$D/shown"
 	[ "$(rest 1 web/peers | jq length)" = 2 ]
 }
@@ -53,7 +53,7 @@ browse() {
 	change 1 site index.html:one secret.txt:secret
 	chmod 600 "$(files 1)/site/secret.txt"
 	browse user <<-EOF
-		open peers
+		open machines
 		click button Add a machine
 		wait The invitation cannot be shown.
 		gone --join

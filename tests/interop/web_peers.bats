@@ -119,21 +119,32 @@ is_lost() {
 	wait_for 20 peers 1 'length == 3 and all(.up)'
 }
 
-@test "the page shows hosts with their space, and since when a host is offline" {
+@test "the page has one list of machines, with their space, their details, and since when one is offline" {
 	command -v chromium >/dev/null || skip "chromium is not installed"
 	wait_for 20 peers 1 'map(.name) == ["host1", "host2", "host3"]'
 	pinfs_stop "$(mnt 3)"
 	wait_for 20 peers 1 '.[2].up == false'
 	on 1 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
 		open peers
-		wait rowheader host3
+		focused heading Machines
+		gone link Peers
+		order rowheader host1 (this machine), rowheader host2, rowheader host3
 		wait cell offline since
-		wait meter
-		shot ${PINFS_SHOTS:-$BATS_TEST_TMPDIR}/peers.png
-		open overview
-		wait rowheader host3
-		wait cell offline since
-		wait host1 (this peer)
+		wait B free
+		click Connections
+		wait image 3 machines, 1 connection.
+		shots machines
+		click button Details of host2
+		wait meter Used space
+		wait % of what all machines use
+		wait all others
+		wait $(rest 1 web/peers | jq -r '.[] | select(.name == "host2").version')
+		wait button Copy the ID
+		shots machine
+		open pins
+		wait main Pins
+		open machines
+		focused heading Machines
 	EOF
 	ours_start 3
 }
@@ -142,15 +153,20 @@ is_lost() {
 	command -v chromium >/dev/null || skip "chromium is not installed"
 	wait_for 20 peers 1 'length == 3 and all(.up)'
 	on 1 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
-		open peers
-		click button Maintenance: host2
+		open machines
+		click button Details of host2
+		click button Maintenance
 		wait dialog Maintenance of host2
 		click button 4 hours
 		wait host2 can be stopped now.
-		click button Maintenance: host2
+		wait It is in maintenance until
+		click button Details of host2
+		click button Maintenance
 		click button End it
 		wait The maintenance has ended.
-		reach button Maintenance: host3
+		reach button Details of host3
+		press Enter
+		reach button Maintenance
 		press Enter
 		wait dialog Maintenance of host3
 		reach button 1 day
@@ -164,14 +180,18 @@ is_lost() {
 		reach button Balance
 		press Enter
 		wait Content moves to emptier disks.
-		click button Take out of service: host3
+		click button Details of host3
+		click button Take out of service
 		wait dialog Take host3 out of service?
 		press Escape
-		reach button Take out of service: host3
+		reach button Details of host3
 		press Enter
 		reach button Take out of service
 		press Enter
-		wait The content of host3 moves to other peers.
+		wait dialog Take host3 out of service?
+		reach button Take out of service
+		press Enter
+		wait The content of host3 moves to other machines.
 	EOF
 	wait_for 20 peers 2 '.[2].maintenance | fromdate > now + 36000'
 }
@@ -183,10 +203,10 @@ is_lost() {
 	wait_for 20 peers 1 '.[1] | has("maintenance") | not'
 	# shellcheck disable=SC2094 # it waits for the output
 	{
-		printf '%s\n' "open peers" "wait button Maintenance: host2" address
+		printf '%s\n' "open machines" "wait button Details of host2" address
 		wait_for 20 test -s "$shown"
 		echo "$(peer_id 2) 1h" >"$(mnt 1)/peers/maintenance"
-		printf '%s\n' "wait in maintenance until" "click button Maintenance: host2" "click button End it" "wait The maintenance has ended."
+		printf '%s\n' "wait in maintenance until" "click button Details of host2" "click button Maintenance" "click button End it" "wait The maintenance has ended."
 	} | on 1 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" >"$shown"
 	wait_for 20 peers 2 '.[1] | has("maintenance") | not'
 }
