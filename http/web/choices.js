@@ -1,5 +1,5 @@
 // Which machines keep a name directly in files/, and the switch with which this machine chooses that for itself.
-// docs/http.md describes `keep`, the attribute of an entry that these functions read.
+// pinfs-http(7) describes `keep`, the attribute of an entry that these functions read.
 import { post, undoButton } from './edits.js';
 import { entriesOf } from './listing.js';
 import { ask, button, element, openDialog, say, update } from './page.js';
@@ -20,15 +20,16 @@ export function holderNames({ here, others }) {
 	return [...here ? ['this machine'] : [], ...others.map((peer) => peer.up ? nameOf(peer) : `${nameOf(peer)} (offline)`).sort()];
 }
 
-/** The words beside the switch. They begin with this machine, because the switch is about no other one. */
-export function summary({ here, choice, others }) {
-	const held = choice === 'yes' ? 'always here' : 'here by default';
+/** The words beside the switch say where @entry is kept. "For now" warns that its number of copies can move it away. */
+export function summary({ keep: { here, choice, others }, replication: [min] = [] }) {
+	const names = listed(holderNames({ others }));
+	const canMove = choice !== 'yes' && min > 0;
 
-	if (others.length > 0)
-		return `${here ? held : 'not here'}; on ${listed(holderNames({ others }))}`;
 	if (!here)
-		return 'nowhere';
-	return choice === 'yes' ? 'only here, by choice' : 'only here';
+		return names ? `on ${names}` : 'nowhere';
+	if (!names)
+		return canMove ? 'only here, for now' : 'only here';
+	return canMove ? `here for now, and on ${names}` : `here and on ${names}`;
 }
 
 /** Whether @entry is left to other machines, and this one has nothing of it to pass on. */
@@ -70,7 +71,7 @@ async function choose(keep, choice, remark) {
 /** Reads the entry again, because another machine may have given the folder up since it was shown. */
 async function switchOff(shownEntry, choice) {
 	const entry = (await entriesOf('', [shownEntry.name])).find(({ keep }) => keep) ?? shownEntry;
-	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'When the other machines have it, click "not here" in its row to free up the space.');
+	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'When the other machines have it, click the words beside its switch to free up the space.');
 
 	if (question(entry))
 		ask('Leave only one copy?', question(entry), 'Do not keep it here', giveUp);
@@ -128,7 +129,6 @@ export function holderControls(cell, name) {
 		if (!entry.keep)
 			return;
 		toggle.setAttribute('aria-checked', entry.keep.here);
-		toggle.dataset.choice = entry.keep.choice;
-		update(holders, summary(entry.keep));
+		update(holders, summary(entry));
 	};
 }

@@ -156,7 +156,8 @@ browse() {
 	wait_for 30 grep -q '^1/1 .* documents' "$(mnt 1)/status/copies"
 	browse <<-EOF
 		open files
-		wait button here by default; on host2
+		wait button here and on host2
+		shots choice
 		click switch Keep documents on this machine
 		wait documents stays here, because no other machine would keep it.
 		shots choice-refused
@@ -166,13 +167,13 @@ browse() {
 		shots choice-question
 		run test ! -s $(mnt 1)/status/keep
 		click button Do not keep it here
-		wait button not here; on host2
+		wait button on host2
 		check document.activeElement.ariaChecked === 'false'
 		run grep -x 'no <b>photos' $(mnt 1)/status/keep
 		poll test ! -s $(mnt 1)/status/files
 		gone handing over
 		shots choice-made
-		click button not here; on host2
+		click button on host2
 		wait button Free up space
 		shots choice-holders
 		click button Free up space
@@ -183,7 +184,7 @@ browse() {
 		click button Delete unused content
 		wait unused block
 		open files
-		click button not here; on host2
+		click button on host2
 		wait button Always keep here
 		gone button Free up space
 		press Escape
@@ -193,18 +194,19 @@ browse() {
 		shots choice-overview
 		open files
 		screen 360x640
-		wait button not here; on host2
+		wait button on host2
 		check document.documentElement.scrollWidth <= innerWidth
 		click switch Keep <b>photos on this machine
-		wait button always here; on host2
-		click button always here; on host2
+		click button here and on host2
+		wait You have chosen to always keep it here.
 		click button Forget the choice
 		poll test ! -s $(mnt 1)/status/keep
-		click button here by default; on host2
+		reload
+		click button here and on host2
 		wait keeps it only by default
 		shots choice-default
 		click button Always keep here
-		wait button always here; on host2
+		wait This machine will always keep
 		run grep -x 'yes <b>photos' $(mnt 1)/status/keep
 	EOF
 
@@ -226,7 +228,7 @@ browse() {
 	wait_for 60 fails grep photos "$(mnt 1)/status/files"
 	browse other <<-EOF
 		open files
-		click button not here; on host2
+		click button on host2
 		wait as the user who runs pinfs
 		gone button Free up space
 	EOF
@@ -236,7 +238,7 @@ browse() {
 	pinfs_stop "$(mnt 2)"
 	browse <<-EOF
 		open files
-		wait button not here; on host2 (offline)
+		wait button on host2 (offline)
 		wait kept elsewhere
 		wait ? of 1
 		shots choice-offline

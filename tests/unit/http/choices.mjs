@@ -13,11 +13,18 @@ function folder(copies, others, spare = 0) {
 	return { keep: { name: '50%25', others, spare }, replication: [copies, copies] };
 }
 
+function words(copies, here, choice, ...others) {
+	return summary({ keep: { here, choice, others }, replication: [copies, copies] });
+}
+
 assert.deepEqual(holderNames({ here: true, others: [server, laptop] }), ['this machine', 'laptop (offline)', 'server']);
-assert.equal(summary({ here: false, others: [laptop] }), 'not here; on laptop (offline)');
-assert.equal(summary({ here: true, others: [] }), 'only here');
-assert.equal(summary({ here: true, choice: 'auto', others: [server] }), 'here by default; on server');
-assert.equal(summary({ here: true, choice: 'yes', others: [server] }), 'always here; on server');
+assert.equal(words(ALL, false, 'no', laptop), 'on laptop (offline)');
+assert.equal(words(ALL, false, 'no'), 'nowhere');
+assert.equal(words(ALL, true, 'auto'), 'only here');
+assert.equal(words(ALL, true, 'auto', server), 'here and on server');
+assert.equal(words(2, true, 'yes', server), 'here and on server');
+assert.equal(words(2, true, 'auto', server), 'here for now, and on server', 'A number of copies can move the folder away.');
+assert.equal(words(1, true, 'auto'), 'only here, for now');
 
 assert(isOutOfReach(folder(ALL, [laptop])));
 assert(!isOutOfReach(folder(ALL, [laptop, server])));
