@@ -161,6 +161,7 @@ static int write_failure(const struct http_request *rq, unsigned status, const c
 		[ERR_UNPACK] = "unpack",
 		[ERR_SAVE_AS_UTF8] = "save_as_utf8",
 		[ERR_CHOOSE_TEXT] = "choose_text",
+		[ERR_CHOOSE_PINS] = "choose_pins",
 		[ERR_ADD_PEERS] = "add_peers",
 		[ERR_ALLOW_REMOVALS] = "allow_removals",
 		[ERR_SET_PASSWORD] = "set_password",

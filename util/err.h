@@ -45,6 +45,7 @@ enum err_remedy {
 	ERR_ADD_PEERS,      /* @amount more peers have to take a copy. */
 	ERR_ALLOW_REMOVALS, /* The mass-removal limit needs an allowance of @amount pins. */
 	ERR_SET_PASSWORD,   /* The host name of a request may belong to another site. */
+	ERR_CHOOSE_PINS,    /* The list to restore has no pins. */
 };
 
 /* An error with a message for users. */

@@ -20,6 +20,7 @@ const REFUSALS = {
 	unpack: () => 'This file is compressed. Unpack it, and choose the unpacked file.',
 	save_as_utf8: () => 'This text has letters in an old encoding. Open it in a text editor, save it as "UTF-8", and try again.',
 	choose_text: () => 'This is neither a list of pins nor a backup.',
+	choose_pins: () => 'This list has no pins, so there is nothing to restore from it. Your pins and folders stay as they are.',
 	add_peers: (peers) => `More copies are wanted than peers can take them. Start or add ${count(peers, 'peer')}, or choose fewer copies.`,
 	allow_removals: () => 'The peer has refused this, because too many pins were removed in a short time.',
 	set_password: () => `The peer has no password, and another site could use the address ${location.origin} to change your pins. `

@@ -76,8 +76,9 @@ function showBackups(main, signal) {
 			['name', date(backup.time), element('span', { class: 'reason muted' }, time(backup.time))],
 			['pins', backup.pins === null ? '' : count(backup.pins, 'pin')],
 			['size', size(backup.size)],
-			['tools', button('Check and restore', 'edits', () => checkBackup(`the backup of ${date(backup.time)}`, { backup: backup.name })),
-				element('a', { class: 'button quiet', href: `web/backup?${new URLSearchParams({ name: backup.name })}`, download: backup.name }, 'Download')],
+			['tools', backup.size === 0 ? element('span', { class: 'muted' }, 'There were no pins then, so there is nothing to restore.') : [
+				button('Check and restore', 'edits', () => checkBackup(`the pin list of ${date(backup.time)}`, { backup: backup.name })),
+				element('a', { class: 'button quiet', href: `web/backup?${new URLSearchParams({ name: backup.name })}`, download: backup.name }, 'Download')]],
 		]);
 	}
 	const files = element('section', { hidden: true },
@@ -115,11 +116,27 @@ function namesOf(kind, n, pins) {
 			n > pins.length ? element('li', {}, `and ${number(n - pins.length)} more`) : null));
 }
 
+/** Returns what restoring would change. A list without pins is no failure: the page explains it, and this returns null. */
+async function check(query, options) {
+	try {
+		return await json('POST', `web/check?${query}`, options);
+	} catch (error) {
+		if (error.remedy !== 'choose_pins')
+			throw error;
+		openDialog('Nothing to restore', [element('p', {}, error.message),
+			element('p', {}, 'To remove pins, select them in ', element('a', { href: '#pins' }, 'Pins'), '.')]);
+		return null;
+	}
+}
+
 /** Shows what restoring would change, and restores if the user agrees. */
 export async function checkBackup(name, source, options) {
 	const query = new URLSearchParams(source);
-	const { pins, added, changed, removed, named, since, warning, displaced = 0, folders_set_back: setBack } =
-		await json('POST', `web/check?${query}`, options);
+	const report = await check(query, options);
+
+	if (!report)
+		return;
+	const { pins, added, changed, removed, named, since, warning, displaced = 0, folders_set_back: setBack } = report;
 	const restore = button('Restore', removed > 0 ? 'danger' : 'primary', async () => {
 		query.set('allow', removed + displaced);
 		query.set('since', since); // pins that others have made meanwhile stay

@@ -83,7 +83,9 @@ static int end_change(struct latest *latest)
 
 	if (!j)
 		return 0;
-	if (backup && backups_find(cluster_backups(latest->rq->cluster), backup, &found) < 0)
+	/* Neither a dump that is gone nor an empty one can be restored. */
+	if (backup && (backups_find(cluster_backups(latest->rq->cluster), backup, &found) < 0 ||
+		       found.size == 0))
 		json_object_del(j, "backup");
 	if (latest->expired > 0 &&
 	    latest->expired == latest->added + latest->changed + latest->removed)

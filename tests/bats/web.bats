@@ -437,6 +437,36 @@ undo_latest() {
 	[ "$(jq -r .metadata.owner "$M/pins/$(cid_of kept).json")" = web ]
 }
 
+@test "a pin list without pins is not offered for a restore, and a file without pins is explained calmly" {
+	rm -r "${M:?}/state" # The README resets a machine that has no pins.
+	wait_for 20 grep -x 1 "$M/health/ready"
+	pins kept
+	: >"$BATS_TEST_TMPDIR/empty.json"
+	echo '[]' >"$BATS_TEST_TMPDIR/none.json"
+	browse <<-EOF
+		open overview
+		wait rowheader Removed all pins
+		check ![...document.querySelectorAll('tr')].find((row) => row.textContent.includes('Removed all pins')).querySelector('button')
+		open backup
+		wait cell There were no pins then, so there is nothing to restore.
+		check ![...document.querySelectorAll('tr')].some((row) => row.querySelector('.size')?.textContent === '0 B' && row.querySelector('button'))
+		attach $BATS_TEST_TMPDIR/empty.json
+		wait dialog Nothing to restore
+		wait Your pins and folders stay as they are.
+		shots empty-list
+		press Escape
+		gone dialog
+		attach $BATS_TEST_TMPDIR/none.json
+		wait dialog Nothing to restore
+		gone rm -r
+		check !document.querySelector('.failure')
+	EOF
+	[ -e "$M/pins/$(cid_of kept).json" ]
+
+	stage "scripts get the refusal for a shell"
+	api POST /web/restore --data-binary '' | jq -e '.code == 400 and (has("remedy") | not) and (.message | test("empty dump"))'
+}
+
 @test "screen readers get numbers, problems, events, pins and connections in words" {
 	pins first '<img src=x onerror="document.title=1">'
 	browse >"$shown" <<-EOF
