@@ -284,8 +284,8 @@ static int explain(struct job *job, int r)
 		job->status = 503;
 		return err_set(e, r,
 			       "The disk of this backup is not plugged in, or not mounted. Connect "
-			       "it to the machine of the peer. If it is a new disk, write its path "
-			       "to archive/daily once more.");
+			       "it to the machine that serves this page. If it is a new disk, "
+			       "write its path to archive/daily once more.");
 	case EBUSY:
 		job->status = 503;
 		return err_set(e, r,
@@ -381,11 +381,10 @@ void web_get_archive(struct http_request *rq)
 	const struct http_head head = http_request_head(rq);
 
 	if (rq->server->config->credentials.n == 0 && !http_is_owner(rq))
-		http_fail(
-		    rq, 403,
-		    "Backups have the files of all users, so only the user who runs this peer "
-		    "can look into them, in a browser on the same machine. "
-		    "basic_auth_credentials in api.restapi allows those with a password.");
+		http_fail(rq, 403,
+			  "Backups have the files of all users, so only the user who runs pinfs "
+			  "can look into them, in a browser on the same machine. "
+			  "basic_auth_credentials in api.restapi allows those with a password.");
 	else if (http_guard_is_claimable(rq->server->config, &head))
 		http_fail(
 		    rq, 403,

@@ -26,8 +26,8 @@ function archiveSection(signal) {
 
 		update(saves, element('p', {}, lastBackup(reply), daily > 0 && ` ${dailyState(reply)}`), lastFailure(reply),
 			daily === 0 && element('div', { class: 'empty' }, element('h3', {}, dailyState(reply)),
-				element('p', {}, 'Create an empty folder on another disk, and run this once on the machine of the peer:'), command('daily'),
-				element('p', {}, 'The peer then saves all files and pins there every day, and you can look into those backups here.')));
+				element('p', {}, 'Create an empty folder on another disk, and run this once on the machine that serves this page:'), command('daily'),
+				element('p', {}, 'pinfs then saves all files and pins there every day, and you can look into those backups here.')));
 		if (lists.length !== daily) {
 			lists = Array.from({ length: daily }, (_, n) => snapshotList(n, daily > 1 ? `Snapshots on disk ${n + 1}` : 'Snapshots', signal));
 			disks.replaceChildren(...lists.map(({ node }) => node));
@@ -70,7 +70,7 @@ export function show(main, query, signal) {
 }
 
 function showBackups(main, signal) {
-	const backups = table('Backups', COLUMNS);
+	const backups = table('Saved pin lists', COLUMNS);
 	async function load() {
 		showRows(backups.tBodies[0], await json('GET', 'web/backups', { signal }), ({ name }) => name, (backup) => [
 			['name', date(backup.time), element('span', { class: 'reason muted' }, time(backup.time))],
@@ -88,16 +88,16 @@ function showBackups(main, signal) {
 		element('pre', { class: 'command' }, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
 
 	json('GET', 'web/state', { signal }).then((state) => { files.hidden = !state.files; }, ignore);
-	main.append(archiveSection(signal), files, element('div', { class: 'bar' }, element('h2', {}, 'List of pins'),
-		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the list'),
-		button('Save the list on this peer', '', async () => {
+	main.append(archiveSection(signal), files, element('div', { class: 'bar' }, element('h2', {}, 'Saved pin lists'),
+		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the pin list'),
+		button('Save the pin list now', '', async () => {
 			await json('POST', 'web/backups');
 			await load();
-			say('The list of pins was saved. It is kept until you delete its file.');
+			say('The pin list was saved. It is kept until you delete its file.');
 		})),
-	element('p', { class: 'muted' }, 'These lists say what the cluster stores, but contain no files or other content. The peer makes one before every large change.'),
+	element('p', { class: 'muted' }, 'These lists say what the cluster stores, but contain no files or other content. pinfs saves one before every large change.'),
 	backups,
-	element('div', { class: 'row' }, filePicker('Restore the list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
+	element('div', { class: 'row' }, filePicker('Restore the pin list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
 		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));
 	keep(load, signal, 10000);
 }
@@ -148,11 +148,11 @@ export async function checkBackup(name, source, options) {
 	});
 	const same = added + changed + removed === 0;
 	const box = openDialog(`Restore ${name}?`, [
-		element('p', {}, same ? `The backup has the same pins as the cluster now (${count(pins, 'pin')}). Restoring would change nothing.`
+		element('p', {}, same ? `This list has the same pins as the cluster now (${count(pins, 'pin')}). Restoring would change nothing.`
 			: `This replaces all pins of the cluster by ${count(pins, 'pin')}. Compared with now:`),
 		namesOf('removed', removed, named.removed), namesOf('added', added, named.added), namesOf('changed', changed, named.changed),
 		setBack ? element('p', {}, `These folders of files/ go back in time: ${setBack.join(', ')}. What they have now stays as an earlier version.`) : null,
-		same ? null : element('p', { class: 'muted' }, 'A backup of the present pins is made before.'),
+		same ? null : element('p', { class: 'muted' }, 'The present pin list is saved first.'),
 		warning ? element('p', { class: 'warning' }, warning) : null,
 		same ? null : element('div', { class: 'row' }, restore),
 	]);

@@ -55,7 +55,7 @@ static int find(struct job *job, enum client_wait wait, struct client_entry *ret
 	if (r != -ENODATA && r != -ETIMEDOUT)
 		return r;
 	return err_set(&job->client.error, -ENODATA,
-		       "This peer does not have the content, and no other one has sent it yet.");
+		       "This machine does not have the content, and no other one has sent it yet.");
 }
 
 /* Browsers have few connections to a peer, so a page with many sizes must not wait long for one. */

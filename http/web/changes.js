@@ -40,7 +40,7 @@ async function send(path, options, sentence, others, back, body) {
 	const { change: id, backup, skipped, retained } = result;
 
 	dispatchEvent(new Event(CHANGED));
-	say(sentence(result) + (retained > 0 ? ' What was removed stays in the history in "Files".' : '')
+	say(sentence(result) + (retained > 0 ? ' What was deleted stays in the history in "Files".' : '')
 		+ (skipped > 0 ? ` Not touched, because others have ${others} them since then: ${count(skipped, 'pin')}.` : ''),
 		...id ? [button(back, '', () => undo(id, { isRedo: back === 'Redo' }))]
 			: backup ? [button('Undo', '', () => checkBackup('the pins from before this change', { backup }))] : []);

@@ -7,13 +7,13 @@ import { editPins, retryPins, unpinAll } from './selection.js';
 import { canShare, followSharing, share, SHARE, SHARE_HINT } from './share.js';
 import { date, fromNow, moment, number, shortId, size } from './words.js';
 
-const COLUMNS = ['Peer', 'Status', 'Since', 'Checked'];
+const COLUMNS = ['Machine', 'Status', 'Since', 'Checked'];
 const VERSIONS_MAX = 100;
 
 /** Opens the dialog, and returns it. @closed: called when it is closed. */
 export function details(cid, signal, closed) {
 	const facts = element('dl', { class: 'facts' });
-	const holders = table('Status on each peer', COLUMNS);
+	const holders = table('Status on each machine', COLUMNS);
 	const here = new AbortController();
 	let pin = { cid, name: '' };
 
@@ -50,7 +50,7 @@ export function details(cid, signal, closed) {
 			[replaced ? 'Kept until' : 'Expires']: date(pin.expire_at),
 			Copies: copies(pin, counted),
 			Mode: pin.mode === 'direct' ? 'only this block, without what it links to' : '',
-			'Earlier version': replaced && `It was replaced or removed ${fromNow(replaced)}.`,
+			'Earlier version': replaced && `It was replaced or deleted ${fromNow(replaced)}.`,
 			...metadata,
 		}).filter(([, value]) => value).map(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]));
 		showRows(holders.tBodies[0], Object.entries(peers).sort(([, a], [, b]) => a.peername.localeCompare(b.peername)),
@@ -108,5 +108,5 @@ function versionText({ replaced }) {
 
 /** The status "pinned" is not enough for a copy to count, so the peer has @counted them. */
 function copies({ replication_factor_min: min, replication_factor_max: max }, counted) {
-	return `${number(counted.copies)}, wanted: ${max <= 0 ? 'on every peer' : min === max ? max : `${min} to ${max}`}`;
+	return `${number(counted.copies)}, wanted: ${max <= 0 ? 'on every machine' : min === max ? max : `${min} to ${max}`}`;
 }

@@ -22,7 +22,7 @@ function line(verb, { count, paths }, isComplete) {
 }
 
 /** Shows a result of compare(), or that there is none yet. @verbs: the words for `added`, `changed` and `removed`. */
-export function changeLines(changes, verbs = { added: 'Added', changed: 'Changed', removed: 'Removed' }) {
+export function changeLines(changes, verbs = { added: 'Added', changed: 'Changed', removed: 'Deleted' }) {
 	const remark = (text) => element('p', { class: 'muted' }, text);
 	const lines = changes && !changes.failure ? Object.entries(verbs).map(([kind, verb]) => line(verb, changes[kind], !changes.more)).filter(Boolean) : [];
 

@@ -74,7 +74,7 @@ function actionsOf(place, name, entry) {
 	const canChange = place.isWritable();
 
 	return [
-		canRead && { text: entry.type === 'folder' ? 'Download as an archive' : 'Download', link: download(path, entry) },
+		canRead && { text: entry.type === 'folder' ? 'Download as a tar file' : 'Download', link: download(path, entry) },
 		canShare(entry) && { text: SHARE, run: () => shareFile(path) },
 		{ text: 'History', run: () => openHistory(versionOf(path)?.present ?? path) },
 		isEarlier && !isReadOnly() && { text: 'Restore', run: () => restoreAll([path]) },

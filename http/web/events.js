@@ -8,9 +8,9 @@ const READ_EVERY_MS = 10000;
 const EVENTS_SHOWN = 100;
 const COLUMNS = ['Time', 'Event', 'Subject'];
 const kinds = {
-	pin: 'pin added', unpin: 'pin removed', import: 'backup restored', cleanup: 'all pins removed',
-	kubo_up: 'Kubo answers', kubo_down: 'Kubo does not answer', peer_up: 'peer is up', peer_down: 'peer is down',
-	cut_off: 'many peers are down', leader: 'new leader', no_leader: 'no leader',
+	pin: 'pin added', unpin: 'pin removed', import: 'pin list restored', cleanup: 'all pins removed',
+	kubo_up: 'Kubo answers', kubo_down: 'Kubo does not answer', peer_up: 'machine is online', peer_down: 'machine is offline',
+	peer_removed: 'machine removed', cut_off: 'many machines are offline', leader: 'new leader', no_leader: 'no leader',
 };
 
 /** The list of events. Screen readers hear of new ones every few seconds, of several only the number. */
@@ -42,7 +42,7 @@ export function eventLog(signal) {
 			return;
 		const asked = after;
 		const answer = await json('GET', `web/events?after=${after}`, { signal });
-		const fresh = answer.events.filter(({ event }) => event !== 'alert'); // "peer is down" says the same
+		const fresh = answer.events.filter(({ event }) => event !== 'alert'); // "machine is offline" says the same
 
 		if (fresh.some(({ peer, peername }) => peer && !peername && !names[peer]))
 			names = (await json('GET', 'health/graph', { signal })).id_to_peername || names;

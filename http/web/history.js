@@ -41,7 +41,7 @@ export function openHistory(path) {
 			['by', machine || ''],
 			['size', version.size === undefined ? '' : size(version.size)],
 			['tools', !present && [lookLink(version, what),
-				readable && type !== 'link' && element('a', { class: 'button quiet', ...download(version.path, version), 'aria-label': `Download ${what}`, title: type === 'folder' && 'Download as an archive' }, 'Download'),
+				readable && type !== 'link' && element('a', { class: 'button quiet', ...download(version.path, version), 'aria-label': `Download ${what}`, title: type === 'folder' && 'Download as a tar file' }, 'Download'),
 				!version.unavailable && button('Restore', 'quiet edits', () => restoreAll([version.path], () => box.close()), { 'aria-label': `Restore ${what}` })]],
 		];
 	}
@@ -143,12 +143,12 @@ export function openDeleted(path) {
 
 /** The section with the removed names of files/ that can be brought back. It is hidden while there are none. */
 export function removedNames(signal) {
-	const list = table('Removed', ['Name', 'Removed', 'Size', 'Actions']);
+	const list = table('Deleted', ['Name', 'Time', 'Size', 'Actions']);
 	const all = button('', 'quiet', () => {
 		limit = Infinity;
 		return load();
 	});
-	const node = element('section', { class: 'removed', hidden: true }, element('h2', {}, 'Removed'), list, all);
+	const node = element('section', { class: 'removed', hidden: true }, element('h2', {}, 'Deleted'), list, all);
 	let limit = REMOVED_SHOWN;
 
 	async function load() {
@@ -161,7 +161,7 @@ export function removedNames(signal) {
 			['name', shown(one.name), keptUntil(one)],
 			['time', one.moved ? 'renamed or moved ' : 'deleted ', time(one.removed)],
 			['size', one.size === undefined ? '' : size(one.size)],
-			['tools', element('a', { class: 'button quiet', href: folderAddress(one.path), 'aria-label': `Show the removed ${shown(one.name)}` }, 'Show'),
+			['tools', element('a', { class: 'button quiet', href: folderAddress(one.path), 'aria-label': `Show the deleted ${shown(one.name)}` }, 'Show'),
 				button('History', 'quiet', () => openHistory(one.name), { 'aria-label': `History of ${shown(one.name)}` }),
 				button('Restore', 'quiet edits', () => restoreAll([one.path]), { 'aria-label': `Restore ${shown(one.name)}` })],
 		]);

@@ -145,7 +145,7 @@ static void reply_error(struct job *job)
 	if (status == 502)
 		http_fail(job->rq, status,
 			  "Kubo does not answer. This program stores the content; %s starts or "
-			  "installs it on the machine of the peer.",
+			  "installs it on the machine that serves this page.",
 			  program_kubo_command());
 	else
 		http_fail_as(job->rq, status, &job->client.error);
@@ -330,7 +330,7 @@ void job_start(struct http_request *rq, job_work work)
 
 	if (!job) {
 		http_fail(rq, 503,
-			  "The peer is busy with too many requests for files. Try again later.");
+			  "pinfs is busy with too many requests for files. Try again later.");
 		return;
 	}
 	job->client.content = folders_content(front->opt.folders);

@@ -83,11 +83,11 @@ function capitalised(text) {
 	return text[0].toUpperCase() + text.slice(1);
 }
 
-/** "removed trip; changed notes, photos". @folders says which of them existed before and after the change. */
+/** "deleted trip; changed notes, photos". @folders says which of them existed before and after the change. */
 function aboutFolders(op, folders) {
 	const named = (test) => Object.keys(folders).filter((name) => test(folders[name])).sort();
 	const parts = [
-		['removed', named(({ before, after }) => before && !after)],
+		['deleted', named(({ before, after }) => before && !after)],
 		['added', named(({ before, after }) => !before && after)],
 		['changed', named(({ before, after }) => before && after)],
 	].filter(([, names]) => names.length > 0).map(([verb, names]) => `${verb} ${listed(names)}`);

@@ -13,7 +13,7 @@ function choice(label, name, options) {
 
 /** @unset: the choice that does not set the option. */
 export function copiesField(unset) {
-	return choice('Copies', 'copies', [['', unset], ['-1', 'on every peer'],
+	return choice('Copies', 'copies', [['', unset], ['-1', 'on every machine'],
 		...Array.from({ length: COPIES_MAX }, (_, i) => [i + 1, String(i + 1)])]);
 }
 

@@ -3,7 +3,7 @@ import { refusalText } from './advice.js';
 
 const AT_ONCE = 4;
 const FAULTS_AT_ONCE = 200;
-const TOO_LARGE = 'This is too large for a program between this page and the peer, such as nginx. Its administrator can raise the limit.';
+const TOO_LARGE = 'This is too large for a program between this page and pinfs, such as nginx. Its administrator can raise the limit.';
 
 /** Without a name and a password, as in http://ann:secret@host/, with which browsers send no requests. */
 export function address(path) {
@@ -23,7 +23,7 @@ export async function request(method, path, options = {}) {
 		if (error.name === 'AbortError')
 			throw error;
 		connected(false);
-		throw new Error('The peer does not answer. Check that it is running, and that this machine is connected.');
+		throw new Error('pinfs does not answer. Check that it is running, and that this device is connected.');
 	}
 	connected(true);
 	if (!answer.ok)
@@ -77,7 +77,7 @@ export function sendWithProgress(method, path, body, signal, progress) {
 		sending.upload.addEventListener('progress', (event) => progress(event.loaded));
 		sending.addEventListener('load', () => sending.status < 300 ? done(sending.responseText)
 			: failed(refusal(sending.status, sending.statusText, sending.getResponseHeader('Content-Type'), sending.responseText)));
-		sending.addEventListener('error', () => failed(new Error('The upload was interrupted: the peer does not answer, or the browser cannot read the file.')));
+		sending.addEventListener('error', () => failed(new Error('The upload was interrupted: pinfs does not answer, or the browser cannot read the file.')));
 		sending.addEventListener('abort', () => failed(new Error('The upload was cancelled.')));
 		sending.addEventListener('loadend', () => signal.removeEventListener('abort', abort));
 		signal.addEventListener('abort', abort);
@@ -91,7 +91,7 @@ function connected(yes) {
 
 	if (note.hidden !== yes) {
 		note.hidden = yes;
-		note.textContent = yes ? '' : 'The peer does not answer. This page shows its last known state.';
+		note.textContent = yes ? '' : 'pinfs does not answer. This page shows its last known state.';
 	}
 }
 

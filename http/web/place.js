@@ -74,7 +74,7 @@ function folderTools(place, signal) {
 		tool('History', 'Show the earlier states of this folder, and what has changed', () => openHistory(version?.present ?? path)),
 		!version && tool('Deleted files', 'Show what was deleted in this folder and below it', () => openDeleted(path)),
 		!path.includes('/') && button('Number of copies', 'quiet edits', () => openCopies(listing.folder), { title: 'Choose how many machines keep this folder' }),
-		element('a', { class: 'button quiet', ...download(path, { type: 'folder' }) }, 'Download as an archive')]) };
+		element('a', { class: 'button quiet', ...download(path, { type: 'folder' }) }, 'Download as a tar file')]) };
 }
 
 /**

@@ -14,7 +14,7 @@ const NAMED_MAX = 100;
 const LINKS = {
 	show_failed_pins: ['Show the failed pins', '#pins?status=error'],
 	show_peers: ['Show the machines', '#machines'],
-	import: ['Show the backups', '#backup'],
+	import: ['Show the saved pin lists', '#backup'],
 };
 
 /** For each kind of remedy, the name of its button, and what it does for a problem. @losses finds out what would go. */
@@ -22,9 +22,9 @@ const ACTIONS = {
 	rewind: { name: 'Bring them back', run: ({ facts }) => openRewind(new Date(facts.time).toISOString()) },
 	restore_removed: { name: 'Bring them back', run: ({ facts }) => restoreRemoved(facts.time) },
 	dismiss: { name: 'Dismiss', run: ({ kind }) => send('POST', `health/dismiss/${kind}`, 'The report has ended on this machine. Nothing was deleted.') },
-	repin: { name: 'Replace lost copies', run: () => send('POST', 'peers/repin', 'The other peers make the missing copies.') },
+	repin: { name: 'Replace lost copies', run: () => send('POST', 'peers/repin', 'The other machines make the missing copies.') },
 	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
-	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
+	remove_peer: { name: 'Remove that machine', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The machine was removed.') },
 	keep: { name: 'Keep it on this machine', run: ({ facts }) => send('POST', route('choice', escaped(facts.name), { choice: 'yes' }), 'This machine will keep it.') },
 	show_space: { name: 'Free up space', run: showSpace },
 	collect: { name: 'Delete unused content', losses: garbage, run: () => reportFreed(collect) },
@@ -82,7 +82,7 @@ async function restoreRemoved(since) {
 		return;
 	}
 	const box = openDialog('Bring them back?', [
-		element('p', {}, `These come back on all machines${more ? ', and further ones follow in the next step' : ''}. To choose single ones, see "Removed" in "Files".`),
+		element('p', {}, `These come back on all machines${more ? ', and further ones follow in the next step' : ''}. To choose single ones, see "Deleted" in "Files".`),
 		nameList(wanted.map(({ name }) => name)),
 		element('div', { class: 'row' }, button(`Restore ${count(wanted.length, 'item')}`, 'primary', async () => {
 			await restoreEach(wanted.map(({ path }) => path));
@@ -97,9 +97,9 @@ async function garbage() {
 	const { last_states: last, earlier_states: earlier } = await json('GET', 'web/files/garbage');
 
 	return [
-		last.length > 0 && element('div', { class: 'warning' }, `${count(last.length, 'removed folder')} can then no longer be brought back from this machine:`,
+		last.length > 0 && element('div', { class: 'warning' }, `${count(last.length, 'deleted folder')} can then no longer be brought back from this machine:`,
 			nameList(last)),
-		earlier.length > 0 && element('p', {}, `This machine loses its former copies or removed versions of ${listed(earlier.map(shown))}.`),
+		earlier.length > 0 && element('p', {}, `This machine loses its former copies or purged versions of ${listed(earlier.map(shown))}.`),
 		last.length + earlier.length === 0 && element('p', {}, 'No folder in "Files" loses anything.'),
 	];
 }
@@ -113,8 +113,8 @@ async function askFirst({ name, losses, run }, harm, problem) {
 export function askToCollect(ended) {
 	const action = { ...ACTIONS.collect, run: () => ACTIONS.collect.run().finally(ended) };
 
-	return askFirst(action, ['deletes from this machine all that it no longer keeps: folders that it has given up, what was removed, '
-		+ 'and any other IPFS content without a pin. What was removed is then lost for good, unless another machine still has it']);
+	return askFirst(action, ['deletes from this machine all that it no longer keeps: folders that it has given up, deleted files, purged versions, '
+		+ 'and any other IPFS content without a pin. That content is then lost for good, unless another machine still has it']);
 }
 
 function nodeOf(part, index) {
@@ -183,7 +183,7 @@ function itemOf(problem) {
 
 	// The facts are in an attribute, so that update() replaces buttons whose facts have changed.
 	return element('li', { 'data-kind': kind, 'data-facts': JSON.stringify(facts) }, sentence(text), remedies.map(wordsOf),
-		needsShell && element('div', { class: 'remedy muted' }, 'Commands are for a terminal on the machine of the peer, in its mounted folder.'),
+		needsShell && element('div', { class: 'remedy muted' }, 'Commands are for a terminal on the machine that serves this page, in its mounted folder.'),
 		controls.length > 0 && element('div', { class: 'row' }, controls));
 }
 

@@ -29,7 +29,7 @@ int files_read_rewind_time(struct job *job, const char *parameter, const char *b
 
 	if (job->client.is_guest) /* In the mount, the dump has the mode 0400. */
 		return err_set(&job->client.error, -EACCES,
-			       "Only the user who runs this peer can set all folders back. Ask "
+			       "Only the user who runs pinfs can set all folders back. Ask "
 			       "that user, or restore single folders from their history.");
 	if (time_name_parse(text, strlen(text), ret_ms) < 0)
 		return err_set(&job->client.error, -EINVAL,
@@ -66,9 +66,10 @@ static int feed_dump(struct job *job, int64_t time_ms, struct import *import, st
 		r = past_each(txn, time_ms, abort, note_folder, folders);
 	store_read_end(txn);
 	if (r == 0 && dump.len == 0)
-		r = err_set(e, -ENODATA,
-			    "This peer knows no folder that existed at that time. Choose a later "
-			    "time.");
+		r = err_set(
+		    e, -ENODATA,
+		    "This machine knows no folder that existed at that time. Choose a later "
+		    "time.");
 	for (size_t at = 0; r == 0 && at < dump.len; at += PIECE_BYTES)
 		r = import_feed(import, dump.data + at,
 				dump.len - at < PIECE_BYTES ? dump.len - at : PIECE_BYTES, e);

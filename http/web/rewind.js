@@ -11,7 +11,7 @@ import { count, listed, moment, number, shortId } from './words.js';
 const TYPING_MS = 250;
 const PATIENCE_MS = 1000; // then the preview is shown without the changes that are still being compared
 const NAMED_MAX = 100;
-const VERBS = { added: 'Brings back', changed: 'Sets back', removed: 'Removes' };
+const VERBS = { added: 'Brings back', changed: 'Sets back', removed: 'Deletes' };
 
 /** The value of a field of the type datetime-local. */
 function localTime(time) {
@@ -55,11 +55,11 @@ function effects(report, details) {
 	const { displaced = 0, folders_set_back: named = [] } = report;
 
 	return [
-		section('Newer than that time', 'These names did not exist at that time. A renamed folder gets its former name. The others move to the list "Removed", from which you can restore them.',
+		section('Newer than that time', 'These names did not exist at that time. A renamed folder gets its former name. The others move to the list "Deleted", from which you can restore them.',
 			namesWith('removed', report)),
 		section('Going back', 'What these folders have now stays in their history.', namesWith('set_back', report), (name) => details.get(name)),
-		section('Coming back', 'These existed at that time, and were removed or renamed later.', namesWith('restored', report)),
-		displaced > named.length && element('p', {}, `Up to ${count(displaced - named.length, 'further folder')} may be newer than that time, and would move to the list "Removed".`),
+		section('Coming back', 'These existed at that time, and were deleted or renamed later.', namesWith('restored', report)),
+		displaced > named.length && element('p', {}, `Up to ${count(displaced - named.length, 'further folder')} may be newer than that time, and would move to the list "Deleted".`),
 		removalWarning(report, 'that took the name of one of these folders'),
 		expiryWarning(report),
 	];

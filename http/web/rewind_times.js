@@ -11,7 +11,7 @@ const PHRASES = {
 	added: 'was added',
 	oldest: 'has no older state on this machine',
 	changed: 'was changed',
-	removed: 'was removed',
+	removed: 'was deleted',
 	set_back: 'was set back to an earlier state',
 	restored: 'was brought back',
 };

@@ -6,8 +6,8 @@ const VERDICTS = { incomplete: 'lacks some content', failed: 'has failed' };
 
 /** The age of the backup. The peer decides whether that is a problem. */
 export function lastBackup({ complete }) {
-	return complete ? ['Last complete backup by this peer: ', element('strong', {}, time(complete)), ` (${date(complete)}).`]
-		: ['This peer has no record of a complete backup.'];
+	return complete ? ['Last complete backup by this machine: ', element('strong', {}, time(complete)), ` (${date(complete)}).`]
+		: ['This machine knows of no complete backup.'];
 }
 
 export function dailyState({ daily }) {
@@ -16,7 +16,7 @@ export function dailyState({ daily }) {
 
 /** A warning if the latest attempt was not a success. */
 export function lastFailure({ attempt, verdict, daily }) {
-	const advice = daily > 0 ? 'The peer tries again by itself. ~/pinfs/archive/daily has the state of each disk.'
+	const advice = daily > 0 ? 'pinfs tries again by itself. ~/pinfs/archive/daily has the state of each disk.'
 		: 'Save again. If that fails, ~/pinfs/archive/result says why.';
 
 	return VERDICTS[verdict] && element('p', { class: 'warning' }, `The latest attempt (${date(attempt)}) ${VERDICTS[verdict]}. ${advice}`);

@@ -72,13 +72,13 @@ export function actions(selected, changed, matching, isFiltered) {
 
 export async function retryAllFailed() {
 	await request('POST', 'pins/recover');
-	say('All peers try again to pin what failed.');
+	say('All machines try again to pin what failed.');
 }
 
 /** Asks the peers to try again, a few pins at once. */
 export async function retryPins(cids) {
 	await forEach(cids, (cid) => request('POST', `pins/${cid}/recover`));
-	say(`The peers try ${count(cids.length, 'pin')} again.`);
+	say(`The machines try ${count(cids.length, 'pin')} again.`);
 	dispatchEvent(new Event(CHANGED));
 }
 

@@ -48,7 +48,7 @@ export function share({ cid, name }, remark) {
 	openDialog(SHARE, element('form', { class: 'fields', submit: (event) => event.preventDefault() },
 		element('label', { class: 'wide' }, 'Link', link),
 		element('label', { class: 'wide' }, 'Gateway: the web site that shows the content', gateway),
-		element('p', { class: 'muted wide' }, 'Everybody who has the link can open it, if this gateway can reach your peers. ', remark),
+		element('p', { class: 'muted wide' }, 'Everybody who has the link can open it, if this gateway can reach your machines. ', remark),
 		button('Copy link', 'primary', async () => {
 			localStorage.setItem('gateway', gateway.value);
 			await copy(link.value, 'the link');

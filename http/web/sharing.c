@@ -24,10 +24,9 @@ void web_post_invitation(struct http_request *rq)
 	int r;
 
 	if (!http_is_owner(rq)) {
-		http_fail(
-		    rq, 403,
-		    "The invitation gives access to all files, so only the user who runs this "
-		    "peer can see it, in a browser on the same machine.");
+		http_fail(rq, 403,
+			  "The invitation gives access to all files, so only the user who runs "
+			  "pinfs can see it, in a browser on the same machine.");
 		return;
 	}
 	if (http_guard_is_claimable(rq->server->config, &head)) {

@@ -26,7 +26,7 @@ export function show(main, query, signal) {
 	const failure = element('div', { role: 'status' });
 	const disk = element('div');
 	const collect = element('section', { class: 'edits', hidden: true }, element('h2', {}, 'The rest'),
-		element('p', { class: 'muted' }, 'This machine can delete all content without a pin. That includes its former copies of folders, and of their removed versions.'),
+		element('p', { class: 'muted' }, 'This machine can delete all content without a pin. That includes its former copies of folders, and of their purged versions.'),
 		button('Delete unused content …', '', () => askToCollect(counter.start)));
 	const all = button('', 'quiet', () => {
 		limit = Infinity;

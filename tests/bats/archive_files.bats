@@ -328,13 +328,13 @@ reported() {
 	start
 	timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/browse.py" "$(api_url)" "$PWD/chromium" <<-EOF
 		open backup
-		wait no record of a complete backup
+		wait knows of no complete backup
 		click Save or restore in a terminal
 		wait ~/pinfs/archive/save
 		run echo "$A" >"$M/archive/save" && cp "$A"/*.car snapshot.car
 		run ! echo "$A/typo" >"$M/archive/save"
 		reload
-		wait Last complete backup by this peer
+		wait Last complete backup by this machine
 		wait has failed. Save again.
 		attach $PWD/snapshot.car
 		wait This is a CAR file

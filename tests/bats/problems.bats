@@ -104,7 +104,7 @@ overview() {
 		click button Details of
 		click button Free up space
 		click button Delete unused content
-		wait 3 removed folders can then no longer be brought back
+		wait 3 deleted folders can then no longer be brought back
 		wait Scans 20240101
 		shots collection
 		press Escape

@@ -356,7 +356,7 @@ undo_latest() {
 		wait link lost 3
 		shot $shots/failed.png
 		click button Retry all failed pins
-		wait All peers try again
+		wait All machines try again
 		open pins?status=pinned
 		wait link lost 1
 		wait link lost 2
@@ -418,8 +418,8 @@ undo_latest() {
 	echo '{"name":"kept","metadata":{"owner":"web"}}' >"$M/pins/$(cid_of kept).json"
 	browse <<-EOF
 		open backup
-		click button Save the list on this peer
-		wait The list of pins was saved
+		click button Save the pin list now
+		wait The pin list was saved
 		wait cell 1 pin
 		shot $shots/backup.png
 		attach $BATS_TEST_TMPDIR/list.txt.gz
@@ -556,7 +556,7 @@ undo_latest() {
 		shot $shots/phone-machine.png
 		overflow
 		open backup
-		wait button Save the list on this peer
+		wait button Save the pin list now
 		shot $shots/phone-backup.png
 		overflow
 	EOF

@@ -278,7 +278,7 @@ browse() {
 	mkdir saved "$F/later"
 	TZ=UTC browse <<-EOF
 		open overview
-		wait Last complete backup by this peer
+		wait Last complete backup by this machine
 		wait Daily backups are off.
 		click link Turn them on
 		wait echo /mnt/usb/pinfs > ~/pinfs/archive/daily

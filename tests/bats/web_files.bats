@@ -467,19 +467,19 @@ photos() {
 		wait Deleted blog.
 		focused link office
 		reload
-		wait heading Removed
+		wait heading Deleted
 		wait You can restore it until
 		shots removed
-		reach link Show the removed blog
+		reach link Show the deleted blog
 		press Enter
 		wait This is an earlier state.
 		wait link index.html
 		back
-		wait heading Removed
+		wait heading Deleted
 		reach button Restore blog
 		press Enter
 		wait Restored blog.
-		gone heading Removed
+		gone heading Deleted
 		order link blog, link office
 	EOF
 	holds "$F/blog" index.html:one
@@ -500,7 +500,7 @@ photos() {
 		click button Undo
 		wait The change was undone.
 		click link Files
-		click link Show the removed notes.txt
+		click link Show the deleted notes.txt
 		wait notes.txt is a file.
 		wait link Open
 		shots removed-file

@@ -66,7 +66,7 @@ load lib/web_files
 		open files?path=site
 		click button History
 		wait Added 5: <b>1.txt, <b>2.txt, <b>3.txt and 2 more
-		check /Changed index.htmlRemoved drafts\/, logo.txt, news\/first.txt/.test(document.querySelector('dialog tbody tr').textContent)
+		check /Changed index.htmlDeleted drafts\/, logo.txt, news\/first.txt/.test(document.querySelector('dialog tbody tr').textContent)
 		wait This is the oldest state that is kept.
 		shots changes
 		click DisclosureTriangle Added 5
@@ -110,7 +110,7 @@ load lib/web_files
 		wait Nothing would change
 		$choose
 		wait heading Newer than that time (1)
-		check /Newer.*lettersGoing back.*notesBrings back list.txtSets back plan.txtRemoves ransom.txtComing back.*photos/.test(document.querySelector('dialog').textContent)
+		check /Newer.*lettersGoing back.*notesBrings back list.txtSets back plan.txtDeletes ransom.txtComing back.*photos/.test(document.querySelector('dialog').textContent)
 		shots rewind
 		reach button Set back to
 		press Enter
@@ -166,7 +166,7 @@ await_records() {
 		screen 1200x1400
 		open files
 		click button Set all folders back
-		check /<b>photos was removed.*notes was changed on $(jq -r .cluster.peername "$C/service.json").*Added ransom.txtChanged 9: 1.txt.*Added last.txt/.test(document.querySelector('.times').textContent)
+		check /<b>photos was deleted.*notes was changed on $(jq -r .cluster.peername "$C/service.json").*Added ransom.txtChanged 9: 1.txt.*Added last.txt/.test(document.querySelector('.times').textContent)
 		wait The history begins here.
 		gone Comparing
 		gone cannot be listed

@@ -179,7 +179,7 @@ browse() {
 		click button Free up space
 		click button Delete unused content
 		wait heading Delete unused content?
-		wait former copies or removed versions of <b>photos
+		wait former copies or purged versions of <b>photos
 		shots choice-collect
 		click button Delete unused content
 		wait unused block

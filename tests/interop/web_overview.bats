@@ -73,9 +73,9 @@ second() {
 		wait cell host2
 		shots overview-safe
 		run cd $(files 1); mkdir old; sync old; mv old new; sync .
-		wait Removed old; added new
+		wait Deleted old; added new
 		run rm -r $(files 1)/new; sync $(files 1)/
-		wait rowheader Removed new
+		wait rowheader Deleted new
 	EOF
 
 	stage "the laptop is switched off"
@@ -125,7 +125,7 @@ second() {
 	overview <<-EOF
 		wait Your files are safe
 		run kill $(pid_of "$(mnt 1)")
-		wait The peer does not answer.
+		wait pinfs does not answer.
 		gone safe
 		gone up to date
 	EOF

@@ -49,7 +49,7 @@ keeps() {
 	done
 }
 
-# restore_removed NAME: restores a folder that the page of host 1 lists under "Removed".
+# restore_removed NAME: restores a folder that the page of host 1 lists under "Deleted".
 restore_removed() {
 	local path
 	wait_for 20 has_versions 0 "$1" 1 2
@@ -102,7 +102,7 @@ edit_on_2() {
 	becomes letters one:draft
 }
 
-@test "Undo of a new folder lists it under Removed, where it can be restored" {
+@test "Undo of a new folder lists it under Deleted, where it can be restored" {
 	touch "$(mnt 1)/pins/$(cid_of "before photos").json" # Changes of a program within a second are one.
 	share photos a:picture
 	undo_latest | jq -e '.pinned == 0 and .unpinned == 1'
@@ -154,7 +154,7 @@ edit_on_2() {
 		wait cell host2
 		reach button Undo: Changed report, by host2
 		press Enter
-		wait Undone. The change was made by host2. What was removed stays in the history in "Files".
+		wait Undone. The change was made by host2. What was deleted stays in the history in "Files".
 		wait button Undo: Changed report, by the web page on this machine
 		run echo '{"name":"<b>bold</b>"}' >$(mnt 2)/pins/$(cid_of bold).json
 		reach button Undo: Added <b>bold</b>, by another machine

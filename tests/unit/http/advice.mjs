@@ -4,7 +4,7 @@ import { load } from './modules.mjs';
 
 const { errorText, refusalText, statusText } = await load('advice.js');
 const REFUSED = 'Post "http://127.0.0.1:5001/api/v0/add?pin=true": dial tcp 127.0.0.1:5001: connect: connection refused';
-const NO_KUBO = 'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer. '
+const NO_KUBO = 'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine that serves this page. '
 	+ 'The error was: connection refused.';
 
 // The errors of other programs lose their technical parts.
@@ -19,7 +19,7 @@ for (const name of ['Scans 20240101', 'write to ipfs/gc', 'backups/2024-01-01T10
 
 // The values of the peer choose the words, and the message does not.
 assert.equal(statusText('any', { kind: 'damaged', path: 'backups/20240101.tar' }),
-	'The copy of backups/20240101.tar is damaged. The overview of that peer says how to repair it.');
+	'The copy of backups/20240101.tar is damaged. The overview of that machine says how to repair it.');
 assert.equal(statusText('any', { kind: 'damaged', path: 'No. 1' }, true), 'The copy of No. 1 is damaged.');
 assert.equal(statusText('any', { kind: 'awaits_kubo', error: REFUSED }), NO_KUBO);
 assert.equal(refusalText({ message: 'any', remedy: 'unpack' }), 'This file is compressed. Unpack it, and choose the unpacked file.');
