@@ -2,6 +2,7 @@
 
 Commands on standard input, one per line:
   open FRAGMENT   opens a page
+  login USER:WORD answers the questions for a password from now on; without an argument, cancels them
   press KEY...    presses keys one after the other: Tab, Shift+Tab, Enter, Escape, Space, ArrowLeft, End, or a character
   reach LINE      presses Tab until the element whose line contains this text has the focus
   type TEXT       types a text
@@ -104,7 +105,7 @@ class Browser:
         os.close(from_browser)
         self.url, self.last, self.session, self.rest, self.console = url, 0, None, b'', []
         self.addresses, self.received = {}, {}  # by the ID of the request
-        self.download_ends = []
+        self.download_ends, self.credentials = [], ''
         self.exceptions, self.target = [], {'x': 200, 'y': 200}
         # The whole browser allows this by default.
         self.ask('Browser.setPermission', permission={'name': 'clipboard-write'}, setting='granted')
@@ -136,6 +137,12 @@ class Browser:
             self.received[message['params']['requestId']] = message['params']['encodedDataLength']
         if message.get('method') == 'Page.downloadProgress' and message['params']['state'] != 'inProgress':
             self.download_ends.append(message['params']['state'])
+        if message.get('method') == 'Fetch.requestPaused':
+            self.send('Fetch.continueRequest', requestId=message['params']['requestId'])
+        if message.get('method') == 'Fetch.authRequired':
+            user, _, password = self.credentials.partition(':')
+            answer = {'response': 'ProvideCredentials' if user else 'CancelAuth', 'username': user, 'password': password}
+            self.send('Fetch.continueWithAuth', requestId=message['params']['requestId'], authChallengeResponse=answer)
         return message
 
     def send(self, method, **params):
@@ -170,6 +177,10 @@ class Browser:
 
     def open(self, fragment):
         self.ask('Page.navigate', url=f'{self.url}/#{fragment}')
+
+    def login(self, credentials):
+        self.credentials = credentials
+        self.ask('Fetch.enable', handleAuthRequests=True)
 
     def press(self, keys):
         for key in keys.split():
