@@ -349,6 +349,155 @@ A disk that hangs delays only the requests for its own archive. The errors are:
 - 503 means that the disk is not mounted, or serves 12 requests already.
 - 504 means that the disk has been busy with one step for 30 seconds.
 
+# WEB PAGE
+
+The REST API serves the web page at */*, also with *--no-mount*. The page has
+the rules and limits of the mount, and with *http\_rights* its rights. Readers
+see no editing controls. _docs/web-page.md_ introduces it.
+
+- Only the owner sees the invitation and frees earlier versions, on the same
+  machine. Only the owner there, and users with a password, can look into the
+  daily backups. Without a password, all that needs *127.0.0.1* or *localhost*.
+- With the rights of the mount, only the owner, root, and users with a password
+  can set all folders back.
+- An HTML or SVG file opens in a sandbox, without scripts and without access to
+  the peer.
+
+## Overview
+
+"Your files are safe" ignores notices about missing files in earlier versions.
+For that sentence, pins that _files/_ did not make, and folders beyond the
+newest 1000, need only their minimum of copies. Problems are listed with the
+most severe one first, and a button that deletes something asks first. The age
+of the backup is that of this peer's last complete save, daily or by hand.
+
+The last check of a machine is the start of its last complete scrub. New
+versions are checked when they arrive. "Details" has the ID, the version and the
+connections of a machine, its maintenance, and "Take out of service". The
+fragments *#machines* and *#peers* lead to the list of machines.
+
+"Undo" normally stays beside a change as long as its folder has not changed
+again. For other pins, it reverts those that have not changed again. The undone
+state of a folder becomes an earlier version.
+
+## Statuses of files
+
+stored
+	One machine, perhaps only this one, has all changes that were made here.
+
+being stored
+	This machine has changes that are not in a version yet.
+
+being copied
+	No machine that keeps the folder has the whole version yet. Leave this
+	machine on.
+
+being written
+	A program has a file there open for writing.
+
+being fetched
+	You have chosen to keep it here, and the copy is not complete yet.
+
+handing over
+	The copy stays here until other machines have confirmed theirs.
+
+not stored
+	The changes are only here. The reason is above the list.
+
+not here yet
+	The content has not arrived from another machine.
+
+kept elsewhere
+	Other machines keep it. While they are offline, "Copies" says "? of 2".
+
+missing
+	The content is damaged or lost. The overview says what brings it back.
+
+lacks files, incomplete
+	A part is lost, or has not arrived. The overview names the files.
+
+## Working with files
+
+The switch under "Kept" writes *yes* or *no* to _status/keep_. The page asks
+before only one machine would keep the folder. "For now" beside the switch means
+that a number of copies can move the folder away. These words open a dialog that
+can always keep it here, or forget the choice. After a handover, the dialog
+offers "Free up space" while the local history has the former copy.
+
+- *Uploads* keep their modification times. A file appears only when all of it
+  has arrived, and closing the page ends an upload. But if unstored changes take
+  over a third of the free space, a large file is the hidden _.upload-ID_ until
+  it is complete, and _health/problems_ names it after a crash.
+- *Moving and copying* never replace anything. A copy takes no space until it is
+  changed. The history stays with the former place, and a new name directly in
+  _files/_ usually gets the default number of copies, so check that after
+  "Undo".
+- *Deleting* can be undone for as long as versions stay. A file is then under
+  "Deleted files" of its folder, and a name that was directly in _files/_ is
+  under "Deleted". A renamed or moved file counts as deleted there. Changes that
+  could not be stored cannot be brought back. The page asks first if storing has
+  failed, or for over 100 items.
+- *Search* and the filter find the names that contain all words, in any order,
+  and with any case and accents. A search stops after 200 results or 10 seconds.
+  A folder with more than 1000 items is always sorted by name. With more than
+  200, the search of the browser finds only the rows in view.
+- *Small previews* are the thumbnails that cameras embed in JPEG files. The page
+  loads at most a twentieth of a file for that, or shows an icon.
+- *Names* show a line break as ↵. Other control characters, marks that change
+  the direction of text, and bytes that are not UTF-8 appear as the replacement
+  character. Symbolic links are not followed.
+- *Sharing a link* is offered only in a public cluster. The link leads to a
+  public gateway, by default _https://dweb.link_. It shows the content as it was
+  then, for as long as the cluster keeps a version with that content.
+
+## Set all folders back
+
+Use the page of a machine that keeps the folders. The dialog lists which folders
+and files have changed at each time, and on which machine.
+
+- A time says when the change was complete on this machine. Changes of different
+  folders that follow each other within half a second share an entry.
+- After an hour, fewer states are kept. An entry then includes all changes since
+  the state before it, and names only the machine of the last one.
+- A machine gives its name itself. No machine is named for deleting, renaming or
+  restoring a whole folder.
+- Changes that are not stored yet stay, and so do other pins, unless they have
+  taken the name of a folder.
+- "Undo …" in the overview reverts it, and is there unless folders have only
+  come back. It restores the whole pinset, so it undoes later changes too. Its
+  preview names them.
+
+## Pins and Space
+
+"Pins" hides the earlier versions of folders until you choose to show them. It
+edits or removes up to 100000 pins at once. Files that are dropped outside
+"Files" become pins of their own. Unpinning a folder of _files/_ leaves an
+earlier version, as deleting it does. If you unpin that too, the local history
+of each holder keeps it for a week by default, or until you free the space.
+
+"Space" counts by itself if files or pins have changed, but with over 10000 pins
+it waits for "Count now" or "Count again". Leaving the view stops a count. The
+button "Free" of a folder does what _ipfs/free_ does, and "Delete unused
+content" what _ipfs/gc_ does.
+
+## Backup
+
+"Backup" lists the snapshots of the daily backups, and numbers several disks in
+the order of _archive/daily_. It neither shows nor sets the path of an archive,
+and starts no save or restore of one. You can eject a disk a second after the
+page has last read it.
+
+"Find a file" shows each state that each file of a folder has in any snapshot,
+with the last snapshot that has it. Files with the same name, size and time
+count as one state. It takes the first 100 matching names from each snapshot, so
+use the filter in a larger folder. The filter finds names in the open folder
+only. To put a file back, download it, and upload it in "Files". A whole folder
+needs a terminal. An incomplete snapshot is marked, and a download that meets
+damaged or missing bytes fails.
+
+"Saved pin lists" are the dumps in _backups/_. The page does not restore a dump
+without pins.
+
 # PINNING SERVICE API
 
 *pinfs* implements version 1.0.0.

@@ -96,7 +96,7 @@ void files_set_version(json_t *object, const struct files_version *version);
  *  - "copies" is an array of two numbers: how many complete copies exist on members that are up,
  *    and how many copies should exist.
  *  - "too_few" says whether the pin has too few copies.
- *  - "keep" says which machines are to keep the pin; docs/http.md has its keys.
+ *  - "keep" says which machines are to keep the pin; pinfs-http(7) has its keys.
  * Sets only the last key if the peers do not answer in time.
  */
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);

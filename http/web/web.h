@@ -92,7 +92,7 @@ void web_get_content(struct http_request *rq);
  * pinset. */
 void web_get_content_info(struct http_request *rq);
 
-/* ---- the view "Files"; docs/http.md describes its routes in detail ---- */
+/* ---- the view "Files"; pinfs-http(7) describes its routes in detail ---- */
 
 /* Handles GET /web/files/list: replies with the attributes, such as type, size and CID, of the file
  * or folder in files/ that the parameter "path" selects. For a folder, the reply also lists the
