@@ -175,6 +175,7 @@ static void init_overlay(struct content *content, const struct content_options *
 		limits.memory = test_mib << 20;
 	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
+	limits.room_ms = timer_ms("files_room", limits.room_ms);
 	durable_init(content);
 	content->segments.floor = sync_disk_floor;
 	if (opt->offline.data_folder)

@@ -118,6 +118,8 @@ struct content_cluster {
 	int64_t (*gc_to_await)(void *arg);
 	/* Reports that a version waits for that collection, or with false that it has stopped. */
 	void (*note_gc_wait)(void *arg, bool waits);
+	/* Returns whether Kubo is collecting garbage, and answers. The callback may be NULL. */
+	bool (*is_collecting)(void *arg);
 	/* Reports that @block of the pin @cid is damaged, or that no node has sent it. */
 	void (*report_damage)(void *arg, const struct cid *cid, const struct cid *block);
 	/* Returns whether @block is a hole of a copy on this peer, and then sets @ret. The callback

@@ -60,6 +60,14 @@ static int result_of(struct publisher *publisher, const struct blocking_kubo *ku
 	return r;
 }
 
+/* Does the same after reading or uploading blocks. */
+static int result_of_transfer(struct publisher *publisher, const struct blocking_kubo *kubo, int r)
+{
+	if (r >= 0)
+		atomic_store(&publisher->block_ms, clock_mono_ms());
+	return result_of(publisher, kubo, r);
+}
+
 static enum block_fate ask_for_block(void *arg, const struct cid *cid)
 {
 	struct publisher *publisher = arg;
@@ -139,7 +147,7 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 		name_report_damage(content, NULL, publisher->change->name, cid);
 		pthread_mutex_unlock(&content->lock);
 	}
-	return result_of(publisher, &publisher->kubo, r);
+	return result_of_transfer(publisher, &publisher->kubo, r);
 }
 
 /* The space of removed files can only be freed after a version without them is stored. Such a
@@ -221,8 +229,8 @@ static int put_block(void *arg, const struct cid *cid, const void *data, size_t 
 		block_put_built(content, cid, data, n);
 		pthread_mutex_unlock(&content->lock);
 	}
-	return result_of(publisher, &publisher->upload.kubo,
-			 upload_block(&publisher->upload, cid, data, n));
+	return result_of_transfer(publisher, &publisher->upload.kubo,
+				  upload_block(&publisher->upload, cid, data, n));
 }
 
 static void cancel_upload(void *arg)
@@ -235,8 +243,8 @@ static void cancel_upload(void *arg)
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct publisher *publisher = arg;
-	const int r = result_of(publisher, &publisher->upload.kubo,
-				upload_commit(&publisher->upload, true, ret));
+	const int r = result_of_transfer(publisher, &publisher->upload.kubo,
+					 upload_commit(&publisher->upload, true, ret));
 
 	upload_reset(&publisher->upload);
 	return r;
@@ -719,4 +727,17 @@ int64_t publish_progress_ms(struct content *content, const struct change *change
 		if (publisher->change == change)
 			return last_sign_of_life(publisher);
 	return INT64_MAX;
+}
+
+int64_t publish_last_block_ms(struct content *content)
+{
+	int64_t last_ms = 0;
+
+	for (struct publisher *publisher = content->publishers;
+	     publisher < content->publishers + PUBLISHERS; publisher++) {
+		const int64_t ms = atomic_load(&publisher->block_ms);
+
+		last_ms = ms > last_ms ? ms : last_ms;
+	}
+	return last_ms;
 }

@@ -31,8 +31,11 @@ struct publisher {
 	struct err error;            /* why the current attempt has failed */
 	struct change *change;       /* the top-level name that is being stored, or NULL */
 	_Atomic int64_t progress_ms; /* monotonic time at which the attempt last made progress */
-	size_t cached;               /* bytes that the attempt has put into the block cache */
-	uint64_t expected;           /* estimated size of the upload in bytes */
+	/* When a block was last read or uploaded. Unlike @progress_ms, it ignores failures, and the
+	 * checks of a pinned version. */
+	_Atomic int64_t block_ms;
+	size_t cached;     /* bytes that the attempt has put into the block cache */
+	uint64_t expected; /* estimated size of the upload in bytes */
 	/* If an earlier upload of this name did not fit on Kubo's disk, this is its estimated size;
 	 * otherwise 0. It lets the retry fail early if that much space is still not free. */
 	uint64_t needed;
@@ -75,3 +78,6 @@ void publish_wake(struct content *content);
 /* Returns the monotonic time at which the running attempt to store @change last made progress, or
  * waited for a garbage collection. Returns INT64_MAX if no attempt is running. */
 int64_t publish_progress_ms(struct content *content, const struct change *change);
+
+/* Returns the monotonic time at which any attempt last read or uploaded a block, or 0. */
+int64_t publish_last_block_ms(struct content *content);

@@ -280,6 +280,27 @@ int content_fsync(struct content_task *task, struct content_open *open)
 
 /* ---- disk space and memory ---- */
 
+/* Returns whether a writer may wait for versions, because storing still makes progress. A garbage
+ * collection counts as progress, since uploads wait for its end. */
+static bool may_await_versions(struct content *content)
+{
+	const struct content_cluster *cluster = &content->cluster;
+	struct overlay *overlay = &content->overlay;
+
+	overlay_note_progress(overlay, publish_last_block_ms(content));
+	if (cluster->is_collecting && cluster->is_collecting(cluster->arg))
+		overlay_note_progress(overlay, overlay->now_ms);
+	return overlay_may_await_room(overlay);
+}
+
+static const char *explain_standstill(const struct overlay *overlay)
+{
+	return overlay->is_paused
+		   ? "storing is suspended while this peer joins a cluster; see health/problems"
+		   : "storing has made no progress for minutes; check that Kubo answers, and see "
+		     "status/files";
+}
+
 int sync_await_room(struct content_task *task, int result)
 {
 	struct content *content = task->content;
@@ -287,6 +308,7 @@ int sync_await_room(struct content_task *task, int result)
 	const struct err full = task->error;
 	const char *obstacle = NULL;
 	bool expects_room = content->log.runs && content->log.cleaned != overlay->log.seq;
+	bool expects_version = false;
 	struct err failure;
 
 	if (result != -ENOSPC && result != -EDQUOT)
@@ -303,13 +325,19 @@ int sync_await_room(struct content_task *task, int result)
 		} else if (r == OVERLAY_WAIT && change_is_stalled(overlay, change)) {
 			obstacle = "no peer has copied the last version";
 		} else {
-			expects_room |= r == OVERLAY_WAIT;
+			expects_version |= r == OVERLAY_WAIT;
 		}
 	}
+	if (!expects_version)
+		overlay_end_room_wait(overlay);
+	else if (may_await_versions(content))
+		expects_room = true;
+	else
+		obstacle = explain_standstill(overlay);
 	expects_room |= content->cluster.request_room(
 			    content->cluster.arg, 3 * overlay->log.segment_bytes, NULL) == -EAGAIN;
+	publish_wake(content);
 	if (expects_room && task_may_wait(task) == 0) {
-		publish_wake(content);
 		durable_clean_soon(content);
 		return task_wait(task, &content->version_waiters);
 	}
@@ -363,7 +391,7 @@ static int store_early(struct content_task *task)
 			OVERLAY_WAIT)
 			continue;
 		publish_wake(content);
-		return task_wait(task, &content->version_waiters);
+		return may_await_versions(content) ? task_wait(task, &content->version_waiters) : 0;
 	}
 	return 0;
 }
@@ -389,6 +417,8 @@ int sync_pace_writer(struct content_task *task)
 	list_each_entry (const struct change, change, &overlay->changes.all, link)
 		if (change->status == 0 && (change->busy || change_has_version(change)) &&
 		    !change_is_stalled(overlay, change) && task_may_wait(task) == 0)
-			return task_wait(task, &task->content->version_waiters);
+			return may_await_versions(task->content)
+				   ? task_wait(task, &task->content->version_waiters)
+				   : 0;
 	return 0;
 }

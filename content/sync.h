@@ -52,7 +52,8 @@ int sync_read_stored(struct content_task *task, const struct node *node, struct 
 void sync_note_writer(struct content_task *task, struct content_open *open);
 
 /* Makes the task wait for space if @result, the result of an operation such as a write, is -ENOSPC
- * or -EDQUOT. Returns CONTENT_WAIT as long as storing changes or collecting garbage can free space.
+ * or -EDQUOT. Returns CONTENT_WAIT as long as storing changes or collecting garbage can free space,
+ * but not if storing makes no progress (overlay_may_await_room).
  * Returns @result if no space can be freed, or if @result is any other value. */
 int sync_await_room(struct content_task *task, int result);
 

@@ -26,6 +26,7 @@
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
+#include "tracker/kubo.h"
 #include "tracker/scrub.h"
 #include "tracker/space.h"
 #include "tracker/tracker.h"
@@ -334,6 +335,17 @@ static void retry_holes(void *arg)
 		tracker_retry_holes(tracker);
 }
 
+static bool is_collecting(void *arg)
+{
+	struct tracker *tracker = tracker_of(arg);
+	struct tracker_kubo kubo;
+
+	if (!tracker || !tracker_is_collecting(tracker))
+		return false;
+	tracker_kubo(tracker, &kubo);
+	return kubo.up;
+}
+
 static int request_room(void *arg, uint64_t bytes, struct err *e)
 {
 	struct tracker *tracker = tracker_of(arg);
@@ -445,6 +457,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,
+					 .is_collecting = is_collecting,
 					 .request_room = request_room,
 					 .disk_floor = disk_floor,
 					 .check_room_of = check_room_of,

@@ -13,6 +13,7 @@ const struct overlay_limits overlay_usual_limits = {
 	.version_changes = 100000,
 	.quiet_ms = 2000,
 	.busy_ms = 5 * 60 * 1000,
+	.room_ms = 5 * 60 * 1000,
 	.busy_file_ms = 10000,
 	.leaf_bytes = UNIXFS_LEAF_BYTES,
 	.file_width = UNIXFS_FILE_WIDTH,

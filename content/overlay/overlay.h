@@ -169,6 +169,7 @@ struct overlay_limits {
 	 * new one, and so can the budget (budget.h). A draft that is older than @busy_ms is stored
 	 * as NAME.partial-ID. */
 	int64_t quiet_ms, busy_ms;
+	int64_t room_ms; /* how long writers wait for room while storing makes no progress */
 	/* A file that has changed for this time without a pause no longer delays the changes of
 	 * other files (activity.h). */
 	int64_t busy_file_ms;
@@ -182,7 +183,7 @@ struct overlay_limits {
 /* The default limits. */
 extern const struct overlay_limits overlay_usual_limits;
 
-/* The state of overlay_pace. */
+/* The state of pacing.c. */
 struct pacing {
 	/* The memory that the last wait could not free, or the least that was in use since. It does
 	 * not count towards the goal. Otherwise one name that cannot be stored would cost the other
@@ -190,6 +191,10 @@ struct pacing {
 	uint64_t stuck_memory;
 	uint64_t wait_seq; /* Writers wait for the changes before this sequence number; 0: none. */
 	int64_t began_ms;  /* when that wait began */
+	/* When storing last made progress, or when writers began to wait for room if that is
+	 * later. */
+	int64_t progress_ms;
+	int64_t asked_ms; /* when a writer last wanted to wait for room; 0: none does */
 };
 
 /* The unstored changes of files/, with the nodes and open files that refer to them. */
@@ -318,6 +323,18 @@ bool change_is_stalled(const struct overlay *overlay, const struct change *chang
  * reached overlay_limits.memory_goal, and versions that free memory are due or under way. Otherwise
  * returns 0, also if no version can be stored, or if the wait has lasted too long. */
 int overlay_pace(struct overlay *overlay);
+
+/* Records that storing has made progress at the monotonic time @ms. */
+void overlay_note_progress(struct overlay *overlay, int64_t ms);
+
+/* Decides whether a writer may wait, or continue to wait, for versions that make room. Returns
+ * false once writers have waited for overlay_limits.room_ms without any progress, unless a holder
+ * still has time to copy a version. Later writers then do not wait either, until there is
+ * progress. */
+bool overlay_may_await_room(struct overlay *overlay);
+
+/* Records that a writer was refused for a known reason, so the next one may wait again. */
+void overlay_end_room_wait(struct overlay *overlay);
 
 /* ---- entries.c ---- */
 

@@ -1,4 +1,4 @@
-/* Makes writers wait for versions, so that the overlay of a small machine stays small. */
+/* Decides how long writers wait for versions: on a small machine, and when room runs out. */
 #include "content/overlay/internal.h"
 
 /* How long writers wait for other peers to copy a version. */
@@ -52,4 +52,40 @@ int overlay_pace(struct overlay *overlay)
 	}
 	pacing->wait_seq = 0;
 	return 0;
+}
+
+/* ---- waiting for room ---- */
+
+void overlay_note_progress(struct overlay *overlay, int64_t ms)
+{
+	if (overlay->pacing.progress_ms < ms)
+		overlay->pacing.progress_ms = ms;
+}
+
+/* This peer does not see how far a holder has come. */
+static bool is_being_copied(const struct overlay *overlay, const struct change *change)
+{
+	return change_is_pinned(change) && change->status == 0 && !change_is_dirty(change) &&
+	       !change_needs_rebuild(change) && !is_overdue(overlay, change->pinned_ms + COPY_MS);
+}
+
+bool overlay_may_await_room(struct overlay *overlay)
+{
+	struct pacing *pacing = &overlay->pacing;
+	const int64_t now_ms = overlay->now_ms, room_ms = overlay->limits.room_ms;
+
+	if (pacing->asked_ms == 0 || now_ms - pacing->asked_ms > room_ms)
+		pacing->progress_ms = now_ms;
+	pacing->asked_ms = now_ms;
+	if (now_ms - pacing->progress_ms < room_ms)
+		return true;
+	list_each_entry (const struct change, change, &overlay->changes.all, link)
+		if (is_being_copied(overlay, change))
+			return true;
+	return false;
+}
+
+void overlay_end_room_wait(struct overlay *overlay)
+{
+	overlay->pacing.asked_ms = 0;
 }

@@ -695,6 +695,7 @@ static void note_result(struct overlay *overlay, struct change *change, const st
 			bool got_safe)
 {
 	change->tried_ms = overlay->now_ms;
+	overlay_note_progress(overlay, got_safe ? overlay->now_ms : change->pinned_ms);
 	if (change->status == 0) {
 		/* A new version alone proves nothing: the peers may fail to copy it as before. */
 		if (got_safe ||

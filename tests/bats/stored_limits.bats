@@ -17,13 +17,18 @@ setup() {
 
 teardown() {
 	journey_log
+	[ ! -e "$BATS_FILE_TMPDIR/kubo.pid" ] || signal_kubo CONT
 	[ ! -e "$M.pid" ] || pinfs_stop "$M"
 	! mountpoint -q "$D/disk" || umount -l "$D/disk"
 }
 
+signal_kubo() {
+	kill "-$1" "$(<"$BATS_FILE_TMPDIR/kubo.pid")"
+}
+
 # write_files FOLDER N: writes N files with long names. Of these, 1 MiB of memory holds about a thousand.
 write_files() {
-	perl -e 'my ($folder, $n) = @ARGV;
+	timeout $((30 * PINFS_SLOW)) perl -e 'my ($folder, $n) = @ARGV;
 		for (1 .. $n) {
 			open my $file, ">", sprintf("%s/%0250d", $folder, $_) or die "$!\n";
 			syswrite $file, $_ or die "$!\n";
@@ -65,6 +70,25 @@ is_in_kubo() {
 	write_files "$D/many/kept" 500
 	is_in_kubo many "$D/many"
 	wait_for 20 test ! -s "$M/status/files"
+}
+
+@test "at the limit of memory, writers get ENOSPC if Kubo hangs, and continue when it answers" {
+	timers "files_room=$((2 * PINFS_SLOW))s"
+	PINFS_TEST_FILES_MIB=1 daemon_fresh
+	mkdir "$F/many" "$D/many"
+	signal_kubo STOP
+	refused "No space left on device" write_files "$F/many" 2500
+	why_says "limit of 1 MiB of memory, and no version can be stored: storing has made no progress"
+
+	stage "further calls do not wait again"
+	refused "No space left on device" timeout $((10 * PINFS_SLOW)) mkdir "$F/many/"{1..20}
+
+	signal_kubo CONT
+	wait_for 30 mkdir "$F/many/again"
+	write_files "$F/many" 2500
+	mkdir "$D/many/again"
+	write_files "$D/many" 2500
+	is_in_kubo many "$D/many"
 }
 
 # bats test_tags=root
@@ -175,4 +199,19 @@ start_on_disk() {
 	wait_for 20 sync "$F/site"
 	is_in_kubo site "$D/site"
 	wait_for 20 has_no_ballast
+}
+
+# bats test_tags=root
+@test "a writer that fills the disk of the data folder gets ENOSPC if Kubo hangs" {
+	timers "files_room=$((2 * PINFS_SLOW))s"
+	start_on_disk 32m
+	mkdir "$F/site" "$D/site"
+	echo kept | tee "$D/site/page" >"$F/site/page"
+	signal_kubo STOP
+	refused "No space left on device" timeout $((30 * PINFS_SLOW)) cp /dev/urandom "$F/site/large"
+	why_says "data folder of this peer is full, and no version can be stored: storing has made no progress"
+	rm "$F/site/large"
+	signal_kubo CONT
+	wait_for 30 sync "$F/site"
+	is_in_kubo site "$D/site"
 }

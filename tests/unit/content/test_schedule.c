@@ -307,3 +307,76 @@ TEST(an_attempt_that_never_ends_delays_writers_for_five_minutes_for_each_share_o
 	assert_int_equal(1, run_for(1, NULL, 0));
 	peer_stop();
 }
+
+/* ---- no room ---- */
+
+/* Returns how many seconds a writer waits for room, but at most @most. */
+static int wait_for_room(int most)
+{
+	int seconds = 0;
+
+	here->limits.room_ms = overlay_usual_limits.room_ms;
+	for (; seconds < most; seconds++) {
+		here->now_ms = osim.now_ms;
+		if (!overlay_may_await_room(here))
+			break;
+		run_for(1, NULL, 0);
+	}
+	return seconds;
+}
+
+TEST(writers_wait_five_minutes_in_all_for_an_attempt_that_never_ends)
+{
+	begin(0);
+	write_new_file();
+	change_find(here, "site")->busy = true;
+	run_for(1000, NULL, 0);
+	assert_int_equal(300, wait_for_room(1000));
+	run_for(60, NULL, 0);
+	assert_int_equal(0, wait_for_room(1000));
+
+	change_find(here, "site")->busy = false;
+	assert_int_equal(1, run_for(1, NULL, 0));
+	assert_int_equal(100, wait_for_room(100));
+	peer_stop();
+}
+
+TEST(writers_wait_for_room_as_long_as_an_upload_makes_progress)
+{
+	begin(0);
+	write_new_file();
+	change_find(here, "site")->busy = true;
+	for (int i = 0; i < 10; i++) {
+		assert_int_equal(290, wait_for_room(290));
+		overlay_note_progress(here, osim.now_ms);
+	}
+	assert_int_equal(300, wait_for_room(1000));
+	change_find(here, "site")->busy = false;
+	peer_stop();
+}
+
+TEST(writers_wait_five_minutes_for_room_while_storing_is_suspended)
+{
+	begin(0);
+	write_new_file();
+	here->is_paused = true;
+	assert_int_equal(300, wait_for_room(1000));
+	here->is_paused = false;
+	peer_stop();
+}
+
+/* The checks of the pinned version are no progress. */
+TEST(a_holder_has_a_second_for_each_mib_before_writers_stop_waiting_for_room)
+{
+	const uint64_t more_bytes = (uint64_t)600 << 20;
+
+	begin(0);
+	osim.holder_stays_away = true;
+	write_new_file();
+	assert_int_equal(1, run_for(3, NULL, 0));
+	here->log.live_data += more_bytes;
+	assert_in_range(wait_for_room(1000), 655, 665);
+	here->log.live_data -= more_bytes;
+	osim.holder_stays_away = false;
+	peer_stop();
+}
