@@ -425,6 +425,9 @@ struct consensus_ops {
 	/* Starts to remove the member request->peer, and reports the result to request->done. After
 	 * a failure, request->error says whether the removal may still be committed. */
 	void (*remove)(struct consensus *consensus, struct consensus_peer *request);
+	/* Returns -errno if this peer already knows that @remove would refuse to remove @peer, as
+	 * when no majority would remain. Otherwise returns 0. It may be NULL. */
+	int (*may_remove)(struct consensus *consensus, const struct peerid *peer, struct err *e);
 	/* Finishes the queued operations, frees the engine, and calls @closed. */
 	void (*close)(struct consensus *consensus, void (*closed)(void *arg), void *arg);
 };

@@ -19,6 +19,13 @@ size_t cluster_peerset(const struct cluster *cluster, struct peerid *ret, size_t
 		   : 0;
 }
 
+int cluster_may_remove(const struct cluster *cluster, const struct peerid *peer, struct err *e)
+{
+	return cluster->consensus && cluster->consensus->ops->may_remove
+		   ? cluster->consensus->ops->may_remove(cluster->consensus, peer, e)
+		   : 0;
+}
+
 bool cluster_is_blank(const struct cluster *cluster)
 {
 	struct peerid member;

@@ -146,6 +146,9 @@ void work_end(struct cluster *cluster);
  * which is 0 in crdt mode. Any thread may call it. */
 size_t cluster_peerset(const struct cluster *cluster, struct peerid *ret, size_t max);
 
+/* Returns 0, or -errno if raft is known to refuse the removal of @peer. Loop's thread. */
+int cluster_may_remove(const struct cluster *cluster, const struct peerid *peer, struct err *e);
+
 /* Returns whether this peer is in raft mode and belongs to no cluster, for example because it has
  * not joined one yet. Any thread may call it. */
 bool cluster_is_blank(const struct cluster *cluster);

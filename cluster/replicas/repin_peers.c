@@ -73,8 +73,12 @@ static bool expect_known(void *arg, const struct peerid *peer, const struct mult
 void repin_expect_members(struct cluster *cluster)
 {
 	struct peerid set[CONSENSUS_PEERS_MAX];
-	size_t n = cluster_peerset(cluster, set, CONSENSUS_PEERS_MAX);
+	size_t n;
 
+	if (cluster->repins->is_begun)
+		return;
+	cluster->repins->is_begun = true;
+	n = cluster_peerset(cluster, set, CONSENSUS_PEERS_MAX);
 	cluster->repins->settled_ms = uv_now(cluster->opt.loop) + START_GRACES * grace_ms(cluster);
 	for (size_t i = 0; i < n; i++)
 		repin_peers_remember(cluster, &set[i], cluster->repins->settled_ms, true);

@@ -24,8 +24,7 @@ struct repins {
 	struct list removals;
 	struct repin *running;              /* The current pass, or NULL. */
 	struct confirm_times leaving_times; /* for replicas_scan.leaving of all passes */
-	/* repin_tick, which is called each second, has run at least once. Its first call gives each
-	 * known member a grace period, because that member may be starting too. */
+	/* repin_expect_members has run, at the first tick or for an earlier removal. */
 	bool is_begun;
 	/* A new pass should start as soon as the pause between passes is over (@rest_ms). */
 	bool is_due;
@@ -76,7 +75,7 @@ struct repins {
 void repin_from(struct cluster *cluster, const struct peerid *gone);
 
 /* Starts an extended grace period for each known member. Called when this peer starts, because the
- * members may be starting too. */
+ * members may be starting too. Only the first call has an effect. */
 void repin_expect_members(struct cluster *cluster);
 
 /* Stops tracking the down peers whose copies have all been replaced, according to the result @found

@@ -360,6 +360,13 @@ static int64_t silent_ms(const struct node_view *view, const struct member_view 
 	return view->started_ms > 0 ? clock_mono_ms() - last : 0;
 }
 
+int64_t node_status_silent_ms(const struct raft_node *node, uint64_t id)
+{
+	const struct member_view *member = member_of(node->view.members, node->view.n_members, id);
+
+	return member ? silent_ms(&node->view, member) : 0;
+}
+
 /* Returns whether there is no leader and at least half of the voters are silent. A lost voter still
  * counts towards the quorum, and removing it needs a quorum. */
 static bool has_lost_quorum(const struct node_view *view)

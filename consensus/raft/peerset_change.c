@@ -25,6 +25,7 @@ struct change {
 	uint64_t request;
 	int64_t until_ms;
 	uint64_t removed; /* server ID that was removed */
+	uint64_t probe;   /* index of the entry that shows which voters are up, or 0 */
 };
 
 /* ---- answers ---- */
@@ -63,17 +64,6 @@ static void send_removed(struct raft_node *node, const struct peerid *peer, uint
 			       NULL);
 }
 
-static bool is_sole_voter(const struct raft_node *node, const struct raft_server *server)
-{
-	const struct raft_configuration *configuration = core_members(node->core);
-
-	for (unsigned i = 0; i < configuration->n; i++)
-		if (configuration->servers[i].role == RAFT_VOTER &&
-		    &configuration->servers[i] != server)
-			return false;
-	return true;
-}
-
 static int take_step(struct raft_node *node, const struct change *change, enum core_change what,
 		     uint64_t id)
 {
@@ -83,31 +73,32 @@ static int take_step(struct raft_node *node, const struct change *change, enum c
 }
 
 /* @server: the server that the configuration has for the peer; NULL: none. 1: the change is
- * complete, once the configuration is committed; 0: it is not; -errno: refused, as *why says. */
+ * complete, once the configuration is committed; 0: it is not; -errno: refused, as @e says. */
 static int advance_removal(struct raft_node *node, struct change *change,
-			   const struct raft_server *server, const char **why)
+			   const struct raft_server *server, struct err *e)
 {
-	if (!server && change->removed == 0) {
-		*why = "the peer is not in the cluster";
-		return -ENOENT;
-	}
+	if (!server && change->removed == 0)
+		return err_set(e, -ENOENT, "the peer is not in the cluster");
 	if (!server)
 		return 1;
-	if (is_sole_voter(node, server)) {
-		*why = "the peer is the only voter; to remove its pins, use rm -r state";
-		return -EPERM;
-	}
+	if (removal_check_majority(node, server, e) < 0)
+		return e->code;
+	/* New members count as soon as their entry is in the log, and only their own majority can
+	 * take that back. A voter may have died a moment ago, so they first have to answer. */
+	if (change->probe == 0)
+		change->probe = core_probe(node->core);
+	if (change->probe == 0 || !removal_is_confirmed(node, server, change->probe))
+		return 0;
 	change->removed = server->id;
 	return take_step(node, change, CORE_REMOVE, server->id);
 }
 
 static int advance_addition(struct raft_node *node, const struct change *change,
-			    const struct raft_server *server, uint64_t last, const char **why)
+			    const struct raft_server *server, uint64_t last, struct err *e)
 {
-	if (!server && core_members(node->core)->n >= CONSENSUS_PEERS_MAX) {
-		*why = "the cluster has the maximum of 64 peers";
-		return -ENOSPC; /* members refuse to read a larger configuration */
-	}
+	/* Members refuse to read a larger configuration. */
+	if (!server && core_members(node->core)->n >= CONSENSUS_PEERS_MAX)
+		return err_set(e, -ENOSPC, "the cluster has the maximum of 64 peers");
 	if (!server)
 		return take_step(node, change, CORE_ADD, change->id);
 	if (server->id != change->id) /* the peer lost its data and has a new identity */
@@ -124,7 +115,7 @@ static int advance_addition(struct raft_node *node, const struct change *change,
 static void advance_change(struct raft_node *node, struct change *change)
 {
 	const struct raft_server *server = peerset_find_address(node, change->address);
-	const char *why = NULL;
+	struct err e = { 0 };
 	struct core_state state;
 	int status;
 
@@ -137,10 +128,10 @@ static void advance_change(struct raft_node *node, struct change *change)
 		return;
 	}
 	core_state(node->core, &state);
-	status = change->removal ? advance_removal(node, change, server, &why)
-				 : advance_addition(node, change, server, state.last, &why);
+	status = change->removal ? advance_removal(node, change, server, &e)
+				 : advance_addition(node, change, server, state.last, &e);
 	if (status < 0) {
-		finish_change(node, change, status, why ? why : strerror(-status));
+		finish_change(node, change, status, e.code ? e.msg : strerror(-status));
 	} else if (status == 1 && state.uncommitted == 0) {
 		if (change->removal)
 			send_removed(node, &change->peer, change->removed);

@@ -10,10 +10,19 @@
 
 /* ---- states ---- */
 
-static void send_state(struct raft_node *node)
+static bool is_relayed(const struct raft_node *node, const struct raft_server *server)
+{
+	struct peerid peer, hop;
+
+	if (peerid_parse(server->address, strlen(server->address), &peer, NULL) < 0)
+		return false;
+	hop = transport_first_hop(node->transport, &peer);
+	return !peerid_equal(&hop, &peer);
+}
+
+struct peer_state peerset_own_state(const struct raft_node *node)
 {
 	const struct raft_configuration *configuration = core_members(node->core);
-	bool dial = clock_mono_ms() >= node->peerset.dial_ms;
 	struct peer_state state = { .id = node->peer.id,
 				    .disk_error = availability_disk_error(node) };
 	struct core_state core;
@@ -23,6 +32,19 @@ static void send_state(struct raft_node *node)
 	state.committed = core.committed;
 	state.applied = core.applied;
 	state.role = (uint8_t)core.role;
+	for (unsigned i = 0; i < configuration->n; i++)
+		if (configuration->servers[i].role == RAFT_VOTER &&
+		    is_relayed(node, &configuration->servers[i]))
+			state.relayed++;
+	return state;
+}
+
+static void send_state(struct raft_node *node)
+{
+	const struct raft_configuration *configuration = core_members(node->core);
+	const struct peer_state state = peerset_own_state(node);
+	bool dial = clock_mono_ms() >= node->peerset.dial_ms;
+
 	for (unsigned i = 0; i < configuration->n; i++) {
 		const char *address = configuration->servers[i].address;
 		struct peerid peer;

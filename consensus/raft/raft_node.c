@@ -384,6 +384,7 @@ static const struct consensus_ops ops = {
 	.join = peerset_join,
 	.joins_with = peerset_joins_with,
 	.remove = peerset_remove,
+	.may_remove = removal_may_begin,
 	.close = raft_node_close,
 };
 

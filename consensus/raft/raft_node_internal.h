@@ -24,6 +24,7 @@
  *   node_core.c         runs libraft
  *   peerset_gossip.c    keeps members connected, and exchanges statuses with them
  *   node_status.c       publishes the node's status to other threads
+ *   removal_rule.c      decides whether a removal leaves a majority
  *   reset.c             resets the peer
  *   bootstrap.c, bootstrap_import.c, former_cluster.c
  *                       start clusters
@@ -102,7 +103,9 @@ struct peer_state {
 	uint64_t id, term, committed, applied;
 	uint8_t role;       /* The sender's role, such as RAFT_LEADER. */
 	uint8_t disk_error; /* A positive errno if the sender cannot write to its disk, or 0. */
-	uint8_t zero[6];
+	/* The number of other voters that the sender reaches only through a relay. */
+	uint8_t relayed;
+	uint8_t zero[5];
 };
 
 /* The last status that was received from a member. */
@@ -476,6 +479,24 @@ void raft_node_restart_if_due(struct raft_node *node);
  * store has already reached. */
 void raft_node_state(const struct raft_node *node, struct core_state *ret);
 
+/* ---- removal_rule.c ---- */
+
+/* Checks what this peer knows against the removal of the member @leaving. libraft must be running.
+ * Returns 0, -EPERM for the only voter, or -EHOSTUNREACH in these cases:
+ * - At least half of the remaining voters are silent, or cannot write to their disks.
+ * - None of the remaining voters reaches a majority of them without a relay, which may be @leaving.
+ * The removal of a member that is silent itself is never refused. */
+int removal_check_majority(const struct raft_node *node, const struct raft_server *leaving,
+			   struct err *e);
+
+/* Returns whether a majority of the voters other than @leaving has the log up to @index. This peer
+ * must be the leader. */
+bool removal_is_confirmed(const struct raft_node *node, const struct raft_server *leaving,
+			  uint64_t index);
+
+/* Implements consensus_ops.may_remove. */
+int removal_may_begin(struct consensus *consensus, const struct peerid *peer, struct err *e);
+
 /* ---- peerset_change.c: membership changes on the leader ---- */
 
 /* Advances the first queued membership change by one step. If this peer is no longer the leader,
@@ -605,6 +626,9 @@ void peerset_send_hello(struct raft_node *node, const struct peerid *peer);
  *   them that this peer does not belong to their cluster. */
 void peerset_gossip_update(struct raft_node *node);
 
+/* Returns the status that this peer sends to the members. libraft must be running. */
+struct peer_state peerset_own_state(const struct raft_node *node);
+
 /* Stores the status that the member @from has sent in a FRAME_STATE. */
 void peerset_handle_state(struct raft_node *node, const struct peerid *from, const uint8_t *body,
 			  size_t n);
@@ -731,11 +755,15 @@ int reset_refuse_join(struct err *e);
  * removes any old log, and any pins of another cluster. Returns 0 or -errno. */
 int reset_for_join(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
-/* ---- node_status.c: any thread may call these, except node_status_update ---- */
+/* ---- node_status.c: any thread may call these, except the first two ---- */
 
 /* Copies the node's state to node->view, and reports changes of the leader and the members to the
  * node's owner, through struct consensus_events. */
 void node_status_update(struct raft_node *node);
+
+/* Returns for how long the member with the server ID @id has sent no state. Time before it got its
+ * role, or before libraft started, does not count. */
+int64_t node_status_silent_ms(const struct raft_node *node, uint64_t id);
 
 /* Returns 0 if it was possible to propose changes when node_status_update last ran. Otherwise
  * returns -errno with the reason in @e, such as a missing leader. */

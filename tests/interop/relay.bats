@@ -282,6 +282,29 @@ lead_from_behind_nat() {
 	wait_for 10 fails is_connected 4 5
 }
 
+remove_host() {
+	peer_id "$2" | cat >"$(mnt "$1")/peers/remove"
+}
+
+@test "in raft mode, the only reachable member can be removed only after another one has joined" {
+	local n
+	use_gnu cat
+	raft_cluster 1 3 4
+	wait_for 20 is_via 3 4 1
+	for n in 3 1; do
+		refused "No route to host" remove_host "$n" 1
+		why_says "reach each other only through a relay" "$(mnt "$n")"
+	done
+	spreads first 3 1 4
+
+	stage "a second reachable member takes over"
+	raft_join 2 1
+	wait_for 60 remove_host 3 1
+	wait_for 30 is_blank 1
+	pinfs_stop "$(mnt 1)"
+	wait_for 30 spreads second 3 2 4
+}
+
 # bats test_tags=extended
 @test "in raft mode, a peer behind NAT that has lost its disk is readmitted by a leader behind another NAT" {
 	lead_from_behind_nat

@@ -331,6 +331,14 @@ static void on_barrier_done(struct raft_barrier *req, int status)
 	container_of(req, struct core, nudge)->nudging = false;
 }
 
+uint64_t core_probe(struct core *core)
+{
+	if (core->nudging)
+		return 0;
+	core->nudging = raft_barrier(&core->raft, &core->nudge, on_barrier_done) == 0;
+	return core->nudging ? core->nudge.index : 0;
+}
+
 void core_maintain(struct core *core)
 {
 	const struct raft *raft = &core->raft;
@@ -346,8 +354,8 @@ void core_maintain(struct core *core)
 		raft_set_snapshot_threshold(&core->raft, 1);
 		core->due = true;
 	}
-	if (core->due && !core->nudging && !busy)
-		core->nudging = raft_barrier(&core->raft, &core->nudge, on_barrier_done) == 0;
+	if (core->due && !busy)
+		core_probe(core);
 }
 
 /* ---- messages ---- */

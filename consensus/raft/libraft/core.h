@@ -93,6 +93,10 @@ void core_pause_entries(struct core *core, bool full);
  *   take it. */
 void core_maintain(struct core *core);
 
+/* Appends an empty entry, and returns its index. core_match then shows which members still write
+ * entries. Returns 0 if this peer does not lead, or if the last such entry is not committed yet. */
+uint64_t core_probe(struct core *core);
+
 /* Keeps this peer from standing for election while @waits is true; it still votes. Use it when
  * another member has imported a pinset that this peer has not received yet. If this peer became the
  * leader, it would replicate its old pins to the other members, and so undo the import. Pass true
