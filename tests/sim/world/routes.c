@@ -25,6 +25,9 @@
 
 static bool has_routers;
 static int64_t last_move;
+/* The machine whose peer was removed last. It may not have joined again, so that no majority could
+ * be reached through it. */
+static const struct machine *last_removed;
 
 /* ---- steps ---- */
 
@@ -103,12 +106,14 @@ void roam(struct machine *machine)
 {
 	const struct machine *server = find_server(machine);
 
-	if (has_routers && server && is_in_all_peerstores(server))
+	if (has_routers && server && server != last_removed && is_in_all_peerstores(server))
 		move_machine(machine, (unsigned)choose(1 + ROUTERS));
 }
 
 void replace_last_server(struct machine *machine, const struct machine *removed)
 {
+	if (removed)
+		last_removed = removed;
 	if (has_routers && !find_server(removed))
 		move_machine(machine, NO_ROUTER);
 }
