@@ -263,9 +263,14 @@ These can exceed the memory of a small machine.
 On any machine, unstored changes can take 256 MiB of memory, which is enough for
 about half a million files. Storing that many at once takes about 800 MB. The
 changes can also fill the disk of the data folder, except for at least 96 MiB,
-or a twentieth of a small disk. At these limits, writers wait while a version is
-being stored, and get ENOSPC if none can be stored. See also "When space runs
-out" in *pinfs-tree*(7).
+or a twentieth of a small disk.
+
+At these limits, writers wait while a version is being stored, or while Kubo
+collects garbage. They get ENOSPC if storing fails, or if no holder has copied
+the version after a minute and a second for each MiB. They also get it when
+storing has made no progress for 5 minutes, as when Kubo hangs. Further calls
+then fail at once, until storing continues. See also "When space runs out" in
+*pinfs-tree*(7).
 
 A file can have 1024 TiB, and a path can have 2048 folders. A new name directly
 in _files/_ must be UTF-8 of at most 240 bytes.

@@ -87,7 +87,8 @@ The prefix of the variables is *CLUSTER*.
 
 *leave_on_shutdown* = false [z]
 	With true, a peer in raft mode leaves its cluster at each stop, and starts
-	without one. The key has no effect in crdt mode.
+	without one. It stays a member if the others would have no majority without
+	it. The key has no effect in crdt mode.
 
 *listen_multiaddress* = "/ip4/0.0.0.0/tcp/9096" and a QUIC address [z]
 	The peer listens on this address, or list of addresses. At least one is
