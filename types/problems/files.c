@@ -155,6 +155,24 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 			   "only this peer's local history has it.",
 		.see = "docs/pins.md#reset-a-machine",
 	},
+	[PROBLEM_IMPORT_UNDONE] = {
+		"import_undone", SEVERITY_WARNING,
+		"the import of {time} has removed a version of files/{name}, but another machine "
+		"has merged or changed that version before it heard of the import. So the folder "
+		"stays, with the files of that version{if more}. The same applies to {more} more "
+		"{more|folder|folders}{end}",
+		{ { ". ", "To keep it, end these reports with: {command}",
+		    DISMISSES("import_undone") },
+		  { "; ",
+		    "otherwise remove it, which leaves an earlier version: {command}",
+		    .page = "Otherwise remove the folder, which leaves an earlier version",
+		    .command = "rm -r files/{name:word}",
+		    DESTROYS("removes files/{name} from all machines, with its later changes") } },
+		.page = "the rewind or import of {time} has removed a version of {name}, but "
+			"another machine has merged or changed that version before it heard of that. "
+			"So the folder stays, with the files of that version{if more}. The same "
+			"applies to {more} more {more|folder|folders}{end}",
+	},
 	[PROBLEM_VERSION_KEPT] = {
 		"version_kept", SEVERITY_WARNING,
 		"this machine keeps the version of files/{name} from {time} beyond its expiry, "
