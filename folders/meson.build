@@ -7,7 +7,7 @@ folders_lib = static_library('folders',
   'joining/own_pins.c', 'joining/own_names.c', 'joining/newcomer_steps.c',
   # Finding the folders that need a merge, and applying the rules of retention
   'merging/census.c', 'merging/census_text.c', 'merging/splits.c', 'versions/eviction.c',
-  'versions/overridden.c', 'versions/remote_moves.c', 'versions/sweep.c',
+  'versions/overridden.c', 'versions/undone_imports.c', 'versions/remote_moves.c', 'versions/sweep.c',
   # The copies of versions
   'listed.c', 'waits.c',
   'copies/copies_line.c', 'copies/folder_choices.c', 'copies/folder_copies.c', 'copies/holder_space.c',

@@ -10,10 +10,39 @@ static bool has_successor(const struct restore *restore)
 	return false;
 }
 
-/* Returns whether @stored is a version of the folder with edits that no version in the dump has. */
-static bool is_undone(const struct restore *restore, const struct version_vector *stored)
+/* Returns whether heads_find can join @version with an unrelated head that has the @name. */
+static bool merges_by_name(const struct restore_version *version, const char *name)
 {
-	if (!version_vector_related(restore->pin, stored) ||
+	return version->is_present && !version->is_suffixed &&
+	       !version_vector_has_origin(&version->vector) &&
+	       strcmp(version->vector.name, name) == 0;
+}
+
+/* Returns whether another peer may be merging the unrelated @stored into the restored folder. If
+ * the dump has the folder of @stored too, the two are to stay as they were. */
+static bool is_joining(const struct restore *restore, const struct restore_version *stored)
+{
+	bool has_partner = false;
+
+	if (!merges_by_name(stored, restore->pin->name))
+		return false;
+	for (size_t i = 0; i < restore->dumped.n; i++)
+		if (restore->dumped.v[i].is_present &&
+		    version_vector_related(&restore->dumped.v[i].vector, &stored->vector))
+			return false;
+	for (size_t i = 0; i < restore->stored.n; i++)
+		has_partner |= merges_by_name(&restore->stored.v[i], restore->pin->name) &&
+			       version_vector_related(&restore->stored.v[i].vector, restore->pin);
+	return has_partner;
+}
+
+/* Returns whether @version is a version of the folder with edits that no version in the dump has.
+ */
+static bool is_undone(const struct restore *restore, const struct restore_version *version)
+{
+	const struct version_vector *stored = &version->vector;
+
+	if ((!version_vector_related(restore->pin, stored) && !is_joining(restore, version)) ||
 	    version_vector_covers(restore->pin, stored))
 		return false;
 	for (size_t i = 0; i < restore->dumped.n; i++)
@@ -88,7 +117,7 @@ int restore_decide(const struct restore *restore, struct version_vector *ret)
 		return 0;
 	r = version_vector_copy(&seen, restore->pin);
 	for (size_t i = 0; r == 0 && i < restore->stored.n; i++) {
-		if (!is_undone(restore, &restore->stored.v[i].vector))
+		if (!is_undone(restore, &restore->stored.v[i]))
 			continue;
 		undoes = true;
 		r = add_undone(&seen, &restore->stored.v[i].vector);

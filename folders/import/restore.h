@@ -3,7 +3,8 @@
  *
  * An import can roll a folder back, by restoring an old version. With its old vector, the restored
  * version would lose against the newer ones in the next merge, which would undo the rollback. So
- * the restored pin gets a new vector, which also includes those newer versions.
+ * the restored pin gets a new vector, which also includes those newer versions. A new folder that
+ * is about to be merged with the restored one for its name counts as such a version.
  *
  * The function is pure, and borrows its input. Any thread may call it.
  */
@@ -14,10 +15,12 @@
 /* One version of a folder. */
 struct restore_version {
 	struct version_vector vector;
-	bool is_present; /* true for a current version, false for an earlier one */
+	bool is_present;  /* true for a current version, false for an earlier one */
+	bool is_suffixed; /* see version_info.suffixed */
 };
 
-/* An array of versions. It only needs to contain the versions of the restored folder. */
+/* An array of versions. It only needs to contain the versions of the restored folder, the present
+ * versions with its name, and the relatives of those. */
 struct restore_versions {
 	struct restore_version *v;
 	size_t n;

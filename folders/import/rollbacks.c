@@ -66,6 +66,7 @@ static int decide_vector(struct rollbacks *rollbacks, const struct version_vecto
 			 struct version_vector *ret)
 {
 	const char *host = rollbacks->import->cluster->opt.config->peername;
+	struct stamped_set *dumped = &import_folders_of(rollbacks->import)->dumped;
 	struct restore restore = { .pin = vector,
 				   .now_s = import_folders_of(rollbacks->import)->clock.now,
 				   .host = host ? host : "" };
@@ -73,8 +74,10 @@ static int decide_vector(struct rollbacks *rollbacks, const struct version_vecto
 
 	if (r != 0 || restore.stored.n == 0)
 		goto out;
-	r = stamped_set_find(&import_folders_of(rollbacks->import)->dumped, vector,
-			     &restore.dumped);
+	r = stamped_set_find(dumped, vector, &restore.dumped);
+	for (size_t i = 0; r == 0 && i < restore.stored.n; i++)
+		if (!version_vector_related(&restore.stored.v[i].vector, vector))
+			r = stamped_set_find(dumped, &restore.stored.v[i].vector, &restore.dumped);
 	if (r != 0)
 		goto out;
 	if (getrandom(&restore.random_bits, sizeof(restore.random_bits), 0) < 0)

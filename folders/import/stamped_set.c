@@ -1,15 +1,17 @@
 #include "folders/import/stamped_set.h"
 
+#include "types/hash.h"
+#include "types/versions/version_info.h"
 #include "util/array.h"
 #include "util/order.h"
 
 struct record_head {
 	uint32_t len; /* the length of the version vector that follows */
-	bool is_present;
+	bool is_present, is_suffixed;
 };
 
 struct actor_key {
-	uint64_t actor; /* comes first, for uint64_compare */
+	uint64_t actor; /* or the result of key_of_name; comes first, for uint64_compare */
 	uint64_t at;    /* the offset of the record */
 };
 
@@ -19,10 +21,16 @@ void stamped_set_deinit(struct stamped_set *set)
 	buf_deinit(&set->keys);
 }
 
-static int add_record(struct stamped_set *set, const struct version_vector *vector, bool is_present)
+static uint64_t key_of_name(const struct version_vector *vector)
+{
+	return hash_short(vector->name, strlen(vector->name));
+}
+
+static int add_record(struct stamped_set *set, const struct version_vector *vector,
+		      struct record_head head)
 {
 	const size_t at = set->records.len, keys_len = set->keys.len;
-	struct record_head head = { .is_present = is_present };
+	const struct actor_key named = { key_of_name(vector), at };
 	int r = buf_append(&set->records, &head, sizeof(head));
 
 	if (r == 0)
@@ -32,6 +40,8 @@ static int add_record(struct stamped_set *set, const struct version_vector *vect
 
 		r = buf_append(&set->keys, &key, sizeof(key));
 	}
+	if (r == 0 && head.is_present)
+		r = buf_append(&set->keys, &named, sizeof(named));
 	if (r < 0) {
 		set->records.len = at;
 		set->keys.len = keys_len;
@@ -47,10 +57,15 @@ static int add_record(struct stamped_set *set, const struct version_vector *vect
 int stamped_set_add(struct stamped_set *set, const struct pin *pin, bool is_present)
 {
 	struct version_vector vector = { .n_seen = 0 };
+	struct version_info info;
 	int r = version_vector_read(pin, &vector);
 
-	if (r == 1)
-		r = add_record(set, &vector, is_present);
+	if (r == 1) {
+		version_info_read(pin, &info);
+		r = add_record(
+		    set, &vector,
+		    (struct record_head){ .is_present = is_present, .is_suffixed = info.suffixed });
+	}
 	version_vector_deinit(&vector);
 	return r;
 }
@@ -67,7 +82,8 @@ static int read_record(const struct stamped_set *set, size_t at, struct restore_
 {
 	const struct record_head head = head_at(set, at);
 
-	*ret = (struct restore_version){ .is_present = head.is_present };
+	*ret = (struct restore_version){ .is_present = head.is_present,
+					 .is_suffixed = head.is_suffixed };
 	return version_vector_decode(set->records.data + at + sizeof(head), head.len, &ret->vector);
 }
 
@@ -119,12 +135,13 @@ int stamped_set_find(struct stamped_set *set, const struct version_vector *vecto
 	struct buf found = BUF_INIT(0);
 	uint64_t *places;
 	size_t n;
-	int r = 0;
+	int r;
 
 	if (!set->is_sorted && set->keys.len > 0)
 		qsort(set->keys.data, set->keys.len / sizeof(struct actor_key),
 		      sizeof(struct actor_key), uint64_compare);
 	set->is_sorted = true;
+	r = find_actor(set, key_of_name(vector), &found);
 	for (size_t i = 0; r == 0 && i < vector->n_seen; i++)
 		r = find_actor(set, vector->seen[i].last.actor, &found);
 	places = (void *)found.data;

@@ -2,8 +2,8 @@
  * A set of stamped pins. Versions of one folder have actors in common, so the set uses the actors
  * as its index to find the other versions of a folder.
  *
- * For each pin, the set stores only a copy of the version vector and
- * whether the version is current.
+ * For each pin, the set stores only a copy of the version vector, and whether the version is
+ * current and suffixed.
  *
  * One thread at a time uses a set.
  */
@@ -14,7 +14,7 @@
 /* A zeroed struct is an empty set. */
 struct stamped_set {
 	struct buf records; /* for each pin, a header and its encoded version vector */
-	struct buf keys;    /* the index: one entry for each actor of each record */
+	struct buf keys;    /* the index: the actors of each record, and a current one's name */
 	bool is_sorted;     /* @keys is sorted by actor. */
 	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
 	 * That pin is the folder's oldest state, but has no version vector. So if this flag is set,
@@ -40,8 +40,8 @@ int stamped_set_add(struct stamped_set *set, const struct pin *pin, bool is_pres
  * next version, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
 
-/* Fills @ret with the versions that have an actor in common with @vector. @ret must be empty
- * before the call. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
+/* Appends to @ret the versions that have an actor in common with @vector, and the current versions
+ * with its name. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
  * stamped_set_free_found. */
 int stamped_set_find(struct stamped_set *set, const struct version_vector *vector,
 		     struct restore_versions *ret);

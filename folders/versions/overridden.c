@@ -10,41 +10,68 @@
 #include "types/hash.h"
 #include "types/pin_pb.h"
 #include "types/versions/version_info.h"
+#include "types/versions/version_vector.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/order.h"
+
+/* Two concurrent changes of a pin leave their own values, and the one that both have changed. */
+#define CONCURRENT_VALUES_MIN 3
 
 struct value {
 	struct consensus_value stored;
 	int64_t mark;
 	uint64_t substance; /* a hash of all that a passing leaves as it is */
+	enum version_end end;
+	int64_t replaced;             /* see version_info.replaced */
+	struct version_vector vector; /* that of an origin, if the pin has no stamps */
 };
 
-static int add_value(void *values, const struct consensus_value *stored)
+/* Fills the other fields from value->stored. Returns 0 or -errno. */
+static int decode_value(const struct pin_row *row, struct value *value)
 {
-	struct value value = { .stored = *stored };
 	struct buf encoded = BUF_INIT(0);
+	struct version_info info;
 	struct pin pin;
 	int r;
 
 	pin_init(&pin);
-	r = pin_pb_decode(stored->p, stored->n, &pin, NULL);
+	r = pin_pb_decode(value->stored.p, value->stored.n, &pin, NULL);
+	if (r == 0)
+		r = cid_from_bytes(row->cid, row->cid_len, &pin.cid, NULL);
+	if (r == 0)
+		r = version_vector_of_pin(&pin, &value->vector);
 	if (r < 0)
 		goto out;
-	value.mark = version_info_passed_mark(&pin);
+	version_info_read(&pin, &info);
+	value->end = info.end;
+	value->replaced = info.replaced;
+	value->mark = version_info_passed_mark(&pin);
 	pin.timestamp = PIN_TIME_UNSET;
 	r = version_info_forget_holders(&pin);
 	if (r < 0)
 		goto out;
 	r = pin_pb_encode(&pin, &encoded);
-	if (r < 0)
-		goto out;
-	value.substance = hash_short(encoded.data, encoded.len);
-	r = buf_append(values, &value, sizeof(value));
+	if (r == 0)
+		value->substance = hash_short(encoded.data, encoded.len);
 out:
 	buf_deinit(&encoded);
 	pin_deinit(&pin);
-	return r == -ENOMEM ? r : 0;
+	return r;
+}
+
+static int add_value(void *values, const struct consensus_value *stored)
+{
+	return buf_append(values, &(struct value){ .stored = *stored }, sizeof(struct value));
+}
+
+static void free_values(struct buf *values)
+{
+	struct value *all = (void *)values->data;
+
+	for (size_t i = 0; i < values->len / sizeof(*all); i++)
+		version_vector_deinit(&all[i].vector);
+	buf_deinit(values);
 }
 
 /* Puts the value that wins first. */
@@ -71,37 +98,115 @@ static bool is_passing(const struct value *value, const struct value *end)
 	return has_source;
 }
 
+/* Fills the empty @ret with the valid values of @row, the one that wins first. It stays empty if
+ * the pin has had no concurrent changes. Returns 0 or -errno. */
+static int read_values(const struct cluster *cluster, const struct store_txn *txn,
+		       const struct pin_row *row, struct buf *ret)
+{
+	const bool has_history = cluster->consensus && cluster->consensus->ops->each_value;
+	int r = has_history && !(row->flags & PIN_ROW_PENDING)
+		    ? cluster->consensus->ops->each_value(txn, row, 0, add_value, ret)
+		    : 0;
+	struct value *all = (void *)ret->data;
+	const size_t n = ret->len / sizeof(*all);
+	size_t n_valid = 0;
+
+	for (size_t i = 0; r == 0 && n >= CONCURRENT_VALUES_MIN && i < n; i++) {
+		struct value value = all[i];
+
+		r = decode_value(row, &value);
+		if (r == 0)
+			all[n_valid++] = value;
+		else
+			version_vector_deinit(&value.vector);
+		r = r == -ENOMEM ? r : 0;
+	}
+	ret->len = n_valid * sizeof(*all);
+	if (n_valid > 1)
+		qsort(all, n_valid, sizeof(*all), compare_values);
+	return r;
+}
+
+static bool is_supersession(enum version_end end)
+{
+	return end == VERSION_REPLACED || end == VERSION_MOVED;
+}
+
+/* Returns the present value with a later version vector that the supersession @change has not seen,
+ * or NULL. */
+static const struct value *find_unseen(const struct value *change, const struct value *end)
+{
+	for (const struct value *lower = change + 1; is_supersession(change->end) && lower < end;
+	     lower++) {
+		if (is_passing(lower, end))
+			continue;
+		if (version_vector_supersedes(&lower->vector, &change->vector))
+			return lower->end == VERSION_PRESENT ? lower : NULL;
+		if (lower->end == VERSION_PRESENT)
+			break;
+	}
+	return NULL;
+}
+
+struct overridden {
+	struct consensus_value value;
+	bool by_passing;
+};
+
 /* Returns 1 and the overridden value of @row, 0 if there is none, or -errno. */
 static int find(const struct cluster *cluster, const struct store_txn *txn,
-		const struct pin_row *row, struct consensus_value *ret)
+		const struct pin_row *row, struct overridden *ret)
 {
 	struct buf values = BUF_INIT(0);
-	int r = row->flags & PIN_ROW_PENDING
-		    ? 0
-		    : cluster->consensus->ops->each_value(txn, row, 0, add_value, &values);
-	struct value *all = (void *)values.data, *change = all;
+	int r = read_values(cluster, txn, row, &values);
+	const struct value *all = (void *)values.data, *change = all, *unseen;
 	const size_t n = values.len / sizeof(*all);
 
 	if (r == 0 && n > 0) {
-		qsort(all, n, sizeof(*all), compare_values);
 		while (is_passing(change, all + n))
 			change++;
-		r = change->substance != all->substance;
-		*ret = change->stored;
+		unseen = find_unseen(change, all + n);
+		r = unseen || change->substance != all->substance;
+		*ret = (struct overridden){ unseen ? unseen->stored : change->stored, !unseen };
 	}
-	buf_deinit(&values);
+	free_values(&values);
 	return r;
 }
 
 int overridden_check(const struct cluster *cluster, const struct store_txn *txn,
 		     const struct pin_row *row, const struct pin *pin)
 {
-	struct consensus_value value;
+	struct overridden overridden;
 
-	if (version_info_passed_mark(pin) == 0 || cluster_has_peerset(cluster) ||
+	if ((version_info_passed_mark(pin) == 0 && !version_pin_is_earlier(pin)) ||
 	    cluster->opt.offline || cluster->opt.config->follower_mode)
 		return 0;
-	return find(cluster, txn, row, &value);
+	return find(cluster, txn, row, &overridden);
+}
+
+int overridden_find_displacement(const struct cluster *cluster, const struct store_txn *txn,
+				 const struct pin_row *row, int64_t *ret_time)
+{
+	struct buf values = BUF_INIT(0);
+	const int r = read_values(cluster, txn, row, &values);
+	const struct value *all = (void *)values.data, *displaced = NULL;
+	const size_t n = values.len / sizeof(*all);
+	bool is_superseded = false, is_found;
+
+	/* Only a present version is displaced or superseded. So if no present value lies between
+	 * two such changes, they are concurrent. */
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (all[i].end == VERSION_PRESENT && !is_passing(&all[i], all + n))
+			break;
+		is_superseded |= is_supersession(all[i].end);
+		if (all[i].end == VERSION_DISPLACED)
+			displaced = &all[i];
+	}
+	is_found = displaced && is_superseded;
+	if (is_found)
+		*ret_time = displaced->replaced;
+	free_values(&values);
+	return r < 0 ? r : is_found;
 }
 
 struct repetition {
@@ -112,23 +217,25 @@ struct repetition {
 static int add_item(struct cluster_request *rq, const struct store_txn *txn,
 		    const struct pin_row *row, struct err *e)
 {
-	struct consensus_value value = { 0 };
+	struct overridden overridden = { 0 };
 	struct cluster_item *item;
-	int r = find(rq->cluster, txn, row, &value);
+	int r = find(rq->cluster, txn, row, &overridden);
 
 	if (r <= 0)
 		return r;
 	item = &rq->items[rq->n_items++];
 	item->as_it_was = true;
 	pin_reset(&item->pin);
-	r = pin_pb_decode(value.p, value.n, &item->pin, e);
+	r = pin_pb_decode(overridden.value.p, overridden.value.n, &item->pin, e);
 	if (r < 0)
 		return r;
 	r = cid_from_bytes(row->cid, row->cid_len, &item->pin.cid, e);
 	if (r < 0)
 		return r;
 	r = pinning_pass_on(cluster_change_of(rq)->candidates, NULL, &item->pin);
-	return r < 0 ? r : version_info_mark_passed(&item->pin, &rq->who.peer, clock_now_ns());
+	if (r < 0 || !overridden.by_passing)
+		return r < 0 ? r : 0;
+	return version_info_mark_passed(&item->pin, &rq->who.peer, clock_now_ns());
 }
 
 static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *txn,

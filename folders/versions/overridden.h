@@ -1,5 +1,5 @@
 /*
- * Repeats the changes of versions that a concurrent reallocation has overridden.
+ * Repeats the changes of versions that a concurrent reallocation or supersession has overridden.
  *
  * In crdt mode, one value of a pin wins as a whole. So a member that reallocates a version
  * (CHANGE_REPIN) can undo its removal or its return on a machine that is offline. After a
@@ -9,6 +9,11 @@
  * It is the first value with its mark (version_info_mark_passed), which later ones may inherit. If
  * a passing wins, the pin is to get the value that would win without all passings. That repetition
  * is a passing too, so several members may make it, and it hides no further change for long.
+ *
+ * A rewind gives an old pin a new version vector, while a merge or an edit on another machine can
+ * supersede that pin with its old vector. A supersession ends only the version that it has seen, so
+ * the pin is to get the value with the later vector. That repetition has no new mark. Otherwise
+ * the release 0.3.0 would take it for a passing, and repeat the supersession.
  *
  * Private to folders/. The module has no state, and any thread may call it.
  */
@@ -23,6 +28,12 @@ struct cluster_request;
  * returns 0 or -errno. */
 int overridden_check(const struct cluster *cluster, const struct store_txn *txn,
 		     const struct pin_row *row, const struct pin *pin);
+
+/* Returns 1 if an import has displaced the earlier version @row, while another peer has superseded
+ * it. *@ret_time then gets the Unix time of the import. Otherwise returns 0 or -errno. In raft
+ * mode, the result is 0. */
+int overridden_find_displacement(const struct cluster *cluster, const struct store_txn *txn,
+				 const struct pin_row *row, int64_t *ret_time);
 
 /* Creates a request that repeats the overridden changes of the @n pins with these @serials. It
  * checks each pin again. Returns NULL if memory is short. */

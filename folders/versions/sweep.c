@@ -27,6 +27,7 @@
 #include "folders/versions/record_scan.h"
 #include "folders/versions/remote_moves.h"
 #include "folders/versions/removed_names.h"
+#include "folders/versions/undone_imports.h"
 #include "folders/versions/versions.h"
 #include "store/holes.h"
 #include "store/pinset.h"
@@ -80,6 +81,7 @@ struct pass {
 	uint64_t present_bytes, lacking; /* see struct eviction_survey */
 	struct dismissals dismissals;
 	struct removed_names removed;
+	struct undone_imports undone;
 	struct record_rules rules;
 	struct record_scan records;
 	struct retention_clock clock;
@@ -303,6 +305,8 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	r = add_entry(pass, &entry);
 	if (r == 0)
 		r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
+	if (r == 0 && undone_imports_add(&pass->undone, pass->cluster, txn, &row, pin) == -ENOMEM)
+		return -ENOMEM;
 	return r < 0 ? r : 1;
 }
 
@@ -562,6 +566,8 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	problems_deinit(&sweep->removal_problems);
 	removed_names_report(&pass->removed, &sweep->removal_problems);
 	vanished_report(&pass->records.vanished, folders->versions_days, &sweep->removal_problems);
+	if (pass->n_overriding == 0) /* A repeated change can still complete an import. */
+		undone_imports_report(&pass->undone, &sweep->removal_problems);
 	sweep->reports_vanished =
 	    problems_find(&sweep->removal_problems, PROBLEM_FOLDERS_VANISHED) ||
 	    problems_find(&sweep->removal_problems, PROBLEM_VERSION_NOT_RETURNED);
@@ -610,6 +616,7 @@ static void pass_done(uv_work_t *work, int cancelled)
 		use_pass(sweep, pass);
 	free(pass->entries);
 	removed_names_deinit(&pass->removed);
+	undone_imports_deinit(&pass->undone);
 	work_end(sweep->folders->cluster);
 }
 
@@ -661,6 +668,7 @@ void sweep_tick(struct folders *folders)
 			       .serials = pass->serials,
 			       .rules = record_rules_of(folders),
 			       .removed.dismissals = &pass->dismissals,
+			       .undone.dismissals = &pass->dismissals,
 			       .records.vanished.dismissals = &pass->dismissals,
 			       .clock = clock,
 			       .began_ms = clock_mono_ms() };

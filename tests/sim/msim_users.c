@@ -439,6 +439,30 @@ static bool can_import(const struct msim_member *member)
 	return member->dump.n > 0 && member->copies.n == 0;
 }
 
+static bool merges_by_name(const struct msim_pin *pin, const struct msim_version *dumped)
+{
+	return !pin->expires && pin->version->is_stamped &&
+	       !version_vector_has_origin(&pin->version->vector) &&
+	       strcmp(pin->version->vector.name, dumped->vector.name) == 0;
+}
+
+/* Returns whether @pin is a new folder that the dump lacks, and that is about to be merged with the
+ * folder of @dumped for its name. */
+static bool is_joining(const struct msim_member *member, const struct msim_pin *pin,
+		       const struct msim_version *dumped)
+{
+	bool has_partner = false;
+
+	for (MSIM_EACH(struct msim_pin, other, member->dump))
+		if (!other->expires && other->version->is_stamped &&
+		    version_vector_related(&other->version->vector, &pin->version->vector))
+			return false;
+	for (MSIM_EACH(struct msim_pin, other, member->pins))
+		has_partner |= merges_by_name(other, dumped) &&
+			       version_vector_related(&other->version->vector, &dumped->vector);
+	return has_partner && merges_by_name(pin, dumped);
+}
+
 /* The versions of the folder of @dumped that the dump lacks. */
 static struct msim_list find_undone(const struct msim_member *member,
 				    const struct msim_version *dumped)
@@ -447,7 +471,8 @@ static struct msim_list find_undone(const struct msim_member *member,
 
 	for (MSIM_EACH(struct msim_pin, pin, member->pins)) {
 		bool is_undone = pin->version->is_stamped &&
-				 version_vector_related(&pin->version->vector, &dumped->vector);
+				 (version_vector_related(&pin->version->vector, &dumped->vector) ||
+				  is_joining(member, pin, dumped));
 
 		for (MSIM_EACH(struct msim_pin, other, member->dump))
 			is_undone = is_undone && !msim_covers(other->version, pin->version);

@@ -98,6 +98,37 @@ SCENE_TEST(a_dump_that_knows_all_edits_gets_no_mark)
 	assert_true(version_vector_is_empty(&s->result));
 }
 
+SCENE_TEST(a_mark_includes_a_new_folder_that_is_about_to_be_merged_for_its_name)
+{
+	const struct version_vector *pin = add(&s->x.dumped, "a1", PRESENT);
+	const struct version_vector *namesake = add(&s->x.stored, "d9", PRESENT);
+
+	add(&s->x.stored, "a1", PRESENT);
+	assert_int_equal(1, decide(s, pin));
+	assert_true(version_vector_supersedes(&s->result, namesake));
+}
+
+SCENE_TEST(a_mark_joins_no_folders_that_would_stay_apart)
+{
+	const struct version_vector *pin = add(&s->x.dumped, "a1", PRESENT);
+
+	add(&s->x.stored, "d9", PRESENT);
+	add(&s->x.stored, "a1", PRESENT);
+	for (size_t i = 0; i < 2; i++) {
+		s->stored[i].is_present = false;
+		assert_int_equal(0, decide(s, pin));
+		s->stored[i].is_present = s->stored[i].is_suffixed = true;
+		assert_int_equal(0, decide(s, pin));
+		s->stored[i].is_suffixed = false;
+		strcpy(s->stored[i].vector.name, "www");
+		assert_int_equal(0, decide(s, pin));
+		strcpy(s->stored[i].vector.name, "site");
+	}
+	assert_int_equal(1, decide(s, pin));
+	strcpy(add(&s->x.dumped, "d2", PRESENT)->name, "www");
+	assert_int_equal(0, decide(s, pin));
+}
+
 SCENE_TEST(only_the_heads_of_a_dump_get_a_mark)
 {
 	const struct version_vector *covered = add(&s->x.dumped, "a1", PRESENT);
