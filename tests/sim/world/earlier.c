@@ -4,7 +4,11 @@
 #include "tests/sim/world/losses.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/steps.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/clocks.h"
 #include "util/path.h"
+
+#define REPORT_TIME_MAX (5 * MINUTE)
 
 static struct reading {
 	struct buf entries; /* struct shown */
@@ -17,14 +21,6 @@ void earlier_forget(void)
 		versions[machine->index].is_done = histories[machine->index].is_done = false;
 }
 
-static bool has_write(const struct reading *reading, int write)
-{
-	each_item (const struct shown, entry, &reading->entries)
-		if (entry->write == write)
-			return true;
-	return false;
-}
-
 bool earlier_is_in_versions(struct machine *reader, int write)
 {
 	struct reading *reading = &versions[reader->index];
@@ -35,7 +31,7 @@ bool earlier_is_in_versions(struct machine *reader, int write)
 		buf_each_text (name, places_ever_used())
 			files_read_versions(reader, name, &reading->entries);
 	}
-	return has_write(reading, write);
+	return files_count_write(&reading->entries, write) > 0;
 }
 
 bool earlier_is_in_history(struct machine *reader, int write)
@@ -54,7 +50,7 @@ bool earlier_is_in_history(struct machine *reader, int write)
 		if (!strstr(time, ".json"))
 			files_read_tree(reader, path_in("~versions", time).s, &reading->entries);
 	buf_deinit(&times);
-	return has_write(reading, write);
+	return files_count_write(&reading->entries, write) > 0;
 }
 
 bool earlier_is_anywhere(int write)
@@ -63,6 +59,23 @@ bool earlier_is_anywhere(int write)
 		if (is_member(machine) && earlier_is_in_history(machine, write))
 			return true;
 	return false;
+}
+
+static bool reports_unreturned(struct machine *machine)
+{
+	const int64_t deadline = time_running() + REPORT_TIME_MAX;
+
+	while (!files_has_problem(machine, PROBLEM_VERSION_NOT_RETURNED)) {
+		if (time_running() > deadline)
+			return false;
+		wait_for(10 * SECOND);
+	}
+	return true;
+}
+
+bool earlier_is_unreturned(struct machine *reader, int write)
+{
+	return earlier_is_in_history(reader, write) && reports_unreturned(reader);
 }
 
 bool earlier_is_reported(int write)
@@ -80,4 +93,41 @@ bool earlier_is_reported(int write)
 	buf_deinit(&entries);
 	buf_deinit(&kept);
 	return is_found;
+}
+
+/* Returns whether the user of @reader reads @write in the kept @version. The judge tells the user
+ * only at which path to look. */
+static bool read_kept(struct machine *reader, const struct top *version, int write)
+{
+	struct buf entries = BUF_INIT(0);
+	bool is_read = false;
+
+	losses_list_all(version, &entries);
+	each_item (const struct shown, entry, &entries) {
+		if (is_read || entry->write != write ||
+		    files_pin(reader, &version->version, version->name) < 0)
+			continue;
+		is_read = files_read(reader, entry->path) == write;
+		tell("%s shows a reported version, and %s write %d in %s", reader->name,
+		     is_read ? "reads" : "cannot read", write, entry->path);
+		need(files_unpin(reader, &version->version) == 0);
+	}
+	buf_deinit(&entries);
+	return is_read;
+}
+
+bool earlier_read_reported(int write)
+{
+	struct buf kept = BUF_INIT(0);
+	bool is_read = false;
+
+	each_machine (machine) {
+		buf_reset(&kept);
+		if (is_member(machine))
+			files_list_reported(machine, &kept);
+		each_item (const struct top, version, &kept)
+			is_read = is_read || read_kept(machine, version, write);
+	}
+	buf_deinit(&kept);
+	return is_read;
 }

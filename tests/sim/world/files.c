@@ -528,3 +528,12 @@ int files_sync_folder(struct machine *machine, const char *name, int64_t bound)
 	return files_call(machine, run_action,
 			  &(struct action){ .work = sync_folder, .path = name, .bound = bound });
 }
+
+unsigned files_count_write(const struct buf *entries, int write)
+{
+	unsigned n = 0;
+
+	each_item (const struct shown, entry, entries)
+		n += entry->write == write;
+	return n;
+}

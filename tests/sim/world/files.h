@@ -44,6 +44,9 @@ struct shown {
 	enum entry_access access;
 };
 
+/* Returns how many of the @entries (struct shown) have @write. */
+unsigned files_count_write(const struct buf *entries, int write);
+
 /* A name directly in files/. */
 struct top {
 	char name[NAME_BYTES];
@@ -158,6 +161,12 @@ int files_export_past(struct machine *machine, const char *time, struct buf *ret
 
 /* Posts @rq, waits for its end, and frees it. */
 int files_request(struct machine *machine, struct cluster_request *rq);
+
+/* Writes a document with only the @name to pins/@cid.json. */
+int files_pin(struct machine *machine, const struct cid *cid, const char *name);
+
+/* Removes pins/@cid.json. */
+int files_unpin(struct machine *machine, const struct cid *cid);
 
 /* Removes all pins with one request. */
 int files_unpin_all(struct machine *machine);

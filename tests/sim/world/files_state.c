@@ -283,6 +283,26 @@ int files_request(struct machine *machine, struct cluster_request *rq)
 	return files_call(machine, run_request, rq);
 }
 
+int files_pin(struct machine *machine, const struct cid *cid, const char *name)
+{
+	struct cluster_request *rq = cluster_change_new(1);
+
+	need(rq && pin_copy_text(&rq->items->pin, &rq->items->pin.name, name, strlen(name)) == 0);
+	cid_copy(&rq->items->pin.cid, cid);
+	rq->items->keys.given = PIN_KEY_NAME;
+	return files_request(machine, rq);
+}
+
+int files_unpin(struct machine *machine, const struct cid *cid)
+{
+	struct cluster_request *rq = cluster_change_new(1);
+
+	need(rq);
+	cid_copy(&rq->items->pin.cid, cid);
+	rq->items->unpin = true;
+	return files_request(machine, rq);
+}
+
 static int unpin_all(struct daemon *daemon, void *arg)
 {
 	struct cluster_request *rq;

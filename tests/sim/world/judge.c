@@ -17,7 +17,6 @@
 
 #define PROMISE_AFTER (HOUR + MINUTE)
 #define PROMISE_LASTS (7 * DAY - HOUR)
-#define REPORT_TIME_MAX (5 * MINUTE)
 
 static struct buf writes;
 static struct machine_facts facts[MACHINES_MAX];
@@ -564,18 +563,6 @@ static bool is_accounted_for(const struct write *write)
 	return false;
 }
 
-static bool reports_unreturned(struct machine *machine)
-{
-	const int64_t deadline = time_running() + REPORT_TIME_MAX;
-
-	while (!files_has_problem(machine, PROBLEM_VERSION_NOT_RETURNED)) {
-		if (time_running() > deadline)
-			return false;
-		wait_for(10 * SECOND);
-	}
-	return true;
-}
-
 /* Returns whether a machine that was reset has @write in a record, and reports that, or whether the
  * week of that record is over. */
 static bool is_reported_after_reset(const struct write *write)
@@ -583,8 +570,7 @@ static bool is_reported_after_reset(const struct write *write)
 	each_machine (machine)
 		if (facts[machine->index].was_reset && is_member(machine) &&
 		    (time_passed() > facts[machine->index].reset_time + PROMISE_LASTS ||
-		     (earlier_is_in_history(machine, number_of(write)) &&
-		      reports_unreturned(machine))))
+		     earlier_is_unreturned(machine, number_of(write))))
 			return true;
 	return false;
 }
@@ -601,11 +587,30 @@ static bool is_reported_after_move(const struct write *write)
 	       earlier_is_reported(number_of(write));
 }
 
+/* Returns whether a hole hides @write, although a survivor has had it. */
+static bool is_hidden(const struct write *write)
+{
+	return write->is_present && (write->is_acknowledged || write->importer) &&
+	       !write->endangered && (!write->is_displaced || write->importer) &&
+	       !write->folder_removed && !is_accounted_for(write) && !is_reported_after_move(write);
+}
+
+/* After several accidents, it suffices that a report names a version with the hidden @write. */
+static bool may_stay_hidden(const struct write *write)
+{
+	return write->is_only_kept || losses_had_several_accidents();
+}
+
 /* Returns the exception by which the tree may lack @write. */
 static enum counter excuse_loss(struct write *write)
 {
 	const int64_t age = time_passed() - period_began;
 
+	if (is_hidden(write)) {
+		write->is_only_kept =
+		    may_stay_hidden(write) && earlier_read_reported(number_of(write));
+		return write->is_only_kept ? LOST_BY_ACCIDENTS : COUNTER_NONE;
+	}
 	if (write->endangered) {
 		write->is_awaited = !write->is_present && !write->is_displaced;
 		return LOST_BY_DESTRUCTION;
@@ -684,15 +689,6 @@ static void check_version(struct write *write, struct machine *reader)
 
 /* ---- the end of a period ---- */
 
-static unsigned count_in(const struct buf *tree, const struct write *write)
-{
-	unsigned n = 0;
-
-	each_item (const struct shown, entry, tree)
-		n += entry->write == number_of(write);
-	return n;
-}
-
 /* The write starts the next period as one that everybody has seen, or that is gone. */
 static void carry_over(struct write *write, const struct buf *tree)
 {
@@ -704,7 +700,9 @@ static void carry_over(struct write *write, const struct buf *tree)
 		write->promised_until = time_passed() + PROMISE_LASTS;
 	write->is_gone = !write->is_present;
 	write->is_awaited &= write->is_gone;
-	write->is_acknowledged = write->is_readable || (write->is_present && write->endangered);
+	write->is_only_kept &= write->is_present && !write->is_readable && !write->was_dropped;
+	write->is_acknowledged =
+	    write->is_readable || write->is_only_kept || (write->is_present && write->endangered);
 	if (write->is_readable)
 		write->endangered = 0;
 	write->is_removed = write->is_displaced = false;
@@ -717,7 +715,8 @@ static void carry_over(struct write *write, const struct buf *tree)
 		write->folder_removed = 0;
 	write->folder_remover = NULL;
 	/* A user can remove one of its two names. */
-	write->may_return = count_in(tree, write) > 1 ? SIGHT_MOVED : COUNTER_NONE;
+	write->may_return =
+	    files_count_write(tree, number_of(write)) > 1 ? SIGHT_MOVED : COUNTER_NONE;
 	/* A hole can delay the merge that removes the replaced write. */
 	if (write->replaced != NO_WRITE &&
 	    !(write->is_present && !write->is_readable && write_of(write->replaced)->is_readable))
@@ -749,10 +748,8 @@ int judge_find_hidden(const struct buf *tree)
 {
 	find_writes(tree);
 	each_item (const struct write, write, &writes)
-		if (write->is_present && (write->is_acknowledged || write->importer) &&
-		    !write->endangered && (!write->is_displaced || write->importer) &&
-		    !write->folder_removed && !is_accounted_for(write) &&
-		    !is_reported_after_move(write))
+		if (is_hidden(write) &&
+		    !(may_stay_hidden(write) && earlier_is_reported(number_of(write))))
 			return number_of(write);
 	return NO_WRITE;
 }
@@ -770,6 +767,7 @@ static void begin_period(void)
 		has_trouble |= machine->clock_error_ns != 0;
 	}
 	earlier_forget();
+	losses_forget_accidents();
 	period++;
 	period_began = time_passed();
 }

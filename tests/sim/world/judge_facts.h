@@ -28,8 +28,10 @@ struct write {
 
 	/* A bit for each machine whose death has endangered it, and BY_DAMAGE for other causes. */
 	unsigned endangered;
-	bool is_readable; /* It is present, and not only in or behind a hole. */
-	bool is_awaited;  /* It was acknowledged, and an agreement has excused its absence. */
+	bool is_readable;  /* It is present, and not only in or behind a hole. */
+	bool is_awaited;   /* It was acknowledged, and an agreement has excused its absence. */
+	bool is_only_kept; /* An agreement has read it from a reported version, as each later one
+			      must. */
 
 	/* Rule 2. */
 	int64_t hidden[MACHINES_MAX];         /* when the user of a machine got rid of it, or 0 */

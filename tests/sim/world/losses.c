@@ -33,7 +33,8 @@ static struct reach *before;                          /* for each write, at loss
 static struct reach *before_on_holders[MACHINES_MAX]; /* the same from survey_holders */
 static unsigned ignored; /* a bit for each machine that the running survey leaves out */
 static bool has_destroyed;
-static int64_t last_destruction;
+static int64_t last_destruction, last_accident;
+static unsigned n_accidents;
 
 static void add_once(struct buf *list, const struct pin *pin)
 {
@@ -63,6 +64,16 @@ bool losses_are_possible(void)
 int64_t losses_last_time(void)
 {
 	return last_destruction;
+}
+
+bool losses_had_several_accidents(void)
+{
+	return n_accidents > 1;
+}
+
+void losses_forget_accidents(void)
+{
+	n_accidents = 0;
 }
 
 static void note_destruction(void)
@@ -248,6 +259,8 @@ static void endanger_handed_over(const struct machine *former, const struct mach
 
 void losses_begin(void)
 {
+	n_accidents += n_accidents == 0 || time_passed() != last_accident;
+	last_accident = time_passed();
 	note_destruction();
 	before = survey();
 	each_machine (machine)

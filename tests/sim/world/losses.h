@@ -28,6 +28,11 @@ bool losses_are_possible(void);
 /* Returns the time_passed of the last such step. */
 int64_t losses_last_time(void);
 
+/* Returns whether there were several *accidents* since losses_forget_accidents. An accident is all
+ * that the run destroys at one instant, such as the copies of one block. */
+bool losses_had_several_accidents(void);
+void losses_forget_accidents(void);
+
 /* What the present versions of the running members lack, in ascending order. */
 enum head_holes {
 	HEADS_ARE_WHOLE,

@@ -64,11 +64,28 @@ static const struct scenario seeded_runs[] = {
 static const struct scenario *scenario_at(unsigned index)
 {
 	static const struct scenario *const tables[] = {
-		scenarios,           copy_scenarios,  keeping_scenarios,      rescue_scenarios,
-		declined_scenarios,  frame_scenarios, collection_scenarios,   forgetting_scenarios,
-		report_scenarios,    unit_scenarios,  moving_scenarios,       divided_scenarios,
-		time_scenarios,      hole_scenarios,  last_version_scenarios, lost_merge_scenarios,
-		lost_base_scenarios, relay_scenarios, choice_scenarios,       idle_scenarios
+		scenarios,
+		copy_scenarios,
+		keeping_scenarios,
+		rescue_scenarios,
+		declined_scenarios,
+		frame_scenarios,
+		collection_scenarios,
+		forgetting_scenarios,
+		report_scenarios,
+		unit_scenarios,
+		moving_scenarios,
+		divided_scenarios,
+		time_scenarios,
+		hole_scenarios,
+		last_version_scenarios,
+		lost_merge_scenarios,
+		lost_base_scenarios,
+		relay_scenarios,
+		choice_scenarios,
+		idle_scenarios,
+		rewind_scenarios,
+		accident_scenarios,
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
@@ -184,7 +201,9 @@ static const char *find_failure(const struct scenario *scenario, const struct ou
 	if (!scenario->known_fault)
 		return outcome->code == EXIT_FAULT ? "the judge has found a fault" : NULL;
 	if (outcome->code == EXIT_SUCCESS)
-		return "the known fault is gone: remove its mark in scenarios.c";
+		return scenario->is_provoked
+			   ? "the judge has missed the fault"
+			   : "the known fault is gone: remove its mark in scenarios.c";
 	return strstr(last_lines(outcome, 1), scenario->known_fault)
 		   ? NULL
 		   : "the judge has found another fault than the known one";
@@ -204,7 +223,8 @@ static bool test(char *program, const struct scenario *scenario, uint64_t seed, 
 			failure = "a second run, with --ciphers, has another story or trace";
 	}
 	printf("%s %u - %s, seed %" PRIu64 "%s\n", failure ? "not ok" : "ok", ++n_tests,
-	       scenario->name, seed, scenario->known_fault ? " (a known fault)" : "");
+	       scenario->name, seed,
+	       scenario->known_fault && !scenario->is_provoked ? " (a known fault)" : "");
 	if (failure) {
 		printf("# seed %" PRIu64 "\n", seed); /* ./test looks for this line. */
 		print_comment(last_lines(&first, LINES_SHOWN));

@@ -6,7 +6,7 @@ foreach symbol : ['__read_chk', 'actors_init', 'getpid', 'heap_begin', 'holes_re
                   'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
                   'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
                   'process_return_memory', 'salvage_version', 'store_copy_update', 'store_verify', 'uv_interface_addresses',
-                  'kubo_walk_use_entry', 'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
+                  'kubo_walk_use_entry', 'last_copy_problems', 'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 
@@ -16,7 +16,7 @@ world = executable('world',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c', 'kubo/wires.c',
   'choice_scenarios.c', 'choice_steps.c', 'chosen.c', 'last_copies.c', 'random_choices.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
-  'collection_scenarios.c', 'divided_scenarios.c', 'idle_scenarios.c',
+  'collection_scenarios.c', 'divided_scenarios.c', 'idle_scenarios.c', 'rewind_scenarios.c', 'accident_scenarios.c',
   'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'moving_scenarios.c', 'peer.c', 'places.c', 'random_run.c',
   'report_scenarios.c', 'reports.c', 'rescue_scenarios.c', 'salvages.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c', 'unit_scenarios.c',
   'causes.c', 'dumps.c', 'earlier.c', 'files_state.c', 'loss_steps.c', 'losses.c', 'random_end.c', 'random_users.c', 'record_ages.c', 'tally.c',

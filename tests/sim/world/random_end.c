@@ -39,6 +39,8 @@ static void dismiss_reports(const struct run_events *events)
 			continue;
 		files_dismiss(machine, "names_removed");
 		files_dismiss(machine, "version_not_returned");
+		if (events->had_import)
+			files_dismiss(machine, "import_undone");
 		if (events->has_clone)
 			files_dismiss(machine, "kubo_changed");
 		if (events->had_lost_pins)

@@ -5,7 +5,7 @@
 
 /* What has happened in the run, as far as its end depends on it. */
 struct run_events {
-	bool had_damage, had_lost_pins, has_clone;
+	bool had_damage, had_lost_pins, had_import, has_clone;
 	int64_t clock_error_max;
 	struct machine *dead; /* the machine that was destroyed, or NULL */
 	bool dead_returns;

@@ -455,6 +455,7 @@ static void export_or_import(struct machine *machine)
 		import_pins(machine);
 	else
 		export_pins(machine);
+	events.had_import |= has_dump;
 	has_dump = !has_dump;
 }
 
@@ -466,8 +467,10 @@ static void note_the_time_or_rewind(struct machine *machine)
 		keeping_name_time(machine, noted_time);
 		return;
 	}
-	if (files_list_past(machine, noted_time, &folders) == 0 && folders.len > 0)
+	if (files_list_past(machine, noted_time, &folders) == 0 && folders.len > 0) {
 		rewind_to(machine, noted_time);
+		events.had_import = true;
+	}
 	*noted_time = '\0';
 	buf_deinit(&folders);
 }

@@ -12,6 +12,7 @@ struct scenario {
 	 * then fails with any other result, so the mark cannot outlive the fault. Otherwise NULL.
 	 */
 	const char *known_fault;
+	bool is_provoked; /* The scenario itself causes that fault, in order to test the judge. */
 };
 
 /* The list ends with an entry whose name is NULL. */
@@ -22,7 +23,8 @@ extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_s
     report_scenarios[], rescue_scenarios[], declined_scenarios[], frame_scenarios[],
     time_scenarios[], hole_scenarios[], last_version_scenarios[], lost_merge_scenarios[],
     lost_base_scenarios[], relay_scenarios[], moving_scenarios[], divided_scenarios[],
-    choice_scenarios[], collection_scenarios[], idle_scenarios[];
+    choice_scenarios[], collection_scenarios[], idle_scenarios[], rewind_scenarios[],
+    accident_scenarios[];
 
 /* The scenarios of unit_scenarios.c. */
 extern const struct scenario unit_scenarios[];
@@ -36,6 +38,11 @@ extern const struct scenario unit_scenarios[];
 #define KNOWN_FAULT(function, verdict)                                                             \
 	{                                                                                          \
 #function, function, verdict                                                       \
+	}
+
+#define REFUSED(function, verdict)                                                                 \
+	{                                                                                          \
+#function, function, verdict, true                                                 \
 	}
 
 #define STORE_TIME (10 * SECOND) /* A change is stored by then. */

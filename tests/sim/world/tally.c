@@ -47,6 +47,7 @@ static const char *const names[COUNTER_NR] = {
 	[LOST_BY_IMPORT] = "1.import",
 	[LOST_BY_RESET] = "1.reset",
 	[LOST_BY_MOVE] = "1.moved",
+	[LOST_BY_ACCIDENTS] = "1.only_kept",
 	[LOST_WITH_FOLDER] = "1.removed_folder",
 	[SIGHT_MOVED] = "2.move",
 	[SIGHT_RESTORED] = "2.restore",
