@@ -367,11 +367,17 @@ other's change:
   the other changes something in it. The folder has the new name and all
   changes. Until the merge, the other peer can list both names, and has its
   change only under the old one.
-- One removes _files/NAME_, and the other changes something in it. The whole
-  folder stays.
+- One removes _files/NAME_, and the other changes something in it, or merges it.
+  The whole folder stays.
 - Both make the folder _files/NAME_. The two normally become one folder.
 - One brings back a version or imports a dump, and the other writes a file. The
   result is the restored folder, with a conflict if it has a file of that name.
+- One imports a dump, and the other only merges versions that the import has
+  ended. The result is the restored folder.
+- One imports a dump that lacks the folder, and the other changes or merges it.
+  The whole folder stays. _health/problems_ reports that as *import_undone*,
+  until the folder is removed, the displaced version expires, or you dismiss the
+  report.
 
 Apart from a number in _status/copies_, the folder gets the pin options of one
 side. So change them only while no peer has changes that the others lack.

@@ -172,6 +172,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 			"another machine has merged or changed that version before it heard of that. "
 			"So the folder stays, with the files of that version{if more}. The same "
 			"applies to {more} more {more|folder|folders}{end}",
+		.meaning = "An import or a rewind has removed a folder, but another machine has "
+			   "merged or changed it before it heard of that. So the folder stays with "
+			   "all its files, until you delete it.",
+		.see = "docs/restore.md#set-all-folders-back-in-time",
 	},
 	[PROBLEM_VERSION_KEPT] = {
 		"version_kept", SEVERITY_WARNING,
