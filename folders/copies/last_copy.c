@@ -22,6 +22,7 @@
 #include "folders/versions/sweep.h"
 #include "store/checks.h"
 #include "store/holes.h"
+#include "store/remote_damage.h"
 #include "store/versions/notes.h"
 #include "tracker/tracker.h"
 #include "types/hash.h"
@@ -286,12 +287,18 @@ static bool is_lasting(struct last_copy *last_copy, const struct store_txn *txn,
 		       const struct note *note, const struct last_verdict *verdict)
 {
 	const struct refusal *refusal;
+	struct hole_facts root;
 
 	if (verdict->fate == LAST_KEEP)
 		return cid_defined(&verdict->present)
 			   ? holes_sum_up(txn, &verdict->present).has_accepted
 			   : sweep_has_failed_move(last_copy->folders);
-	refusal = verdict->fate == LAST_HAND_OVER ? refusal_of(last_copy, &note->cid) : NULL;
+	if (verdict->fate != LAST_HAND_OVER)
+		return false;
+	/* Without the root, a holder has no usable copy that this peer could refuse. */
+	if (remote_damage_find_hole(txn, &verdict->present, &root) >= 0 && root.is_accepted)
+		return true;
+	refusal = refusal_of(last_copy, &note->cid);
 	return refusal && refusal->last_ms - refusal->first_ms >= REFUSED_MS;
 }
 

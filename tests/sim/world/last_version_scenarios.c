@@ -3,6 +3,7 @@
 
 #include "daemon/daemon_internal.h"
 #include "store/versions/notes.h"
+#include "tests/sim/world/choice_steps.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
@@ -351,6 +352,28 @@ static void a_former_holder_keeps_and_reports_the_version_before_a_hole(void)
 	expect_report(carol, "keeps the version of files/trip", true);
 }
 
+/* The only holder can neither offer a usable copy, nor salvage the earlier version. */
+static void a_former_holder_reports_its_version_if_the_present_one_is_lost_as_a_whole(void)
+{
+	struct cid before;
+
+	share_a_folder(2);
+	before = block_of(bob, "trip");
+	stop(bob);
+	wait_for(5 * MINUTE);
+	need(set_copies(alice, "trip", "1"));
+	save(alice, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	destroy_cache(alice);
+	block_kubo(bob);
+	start(bob);
+	wait_for(20 * MINUTE);
+	let_a_week_pass();
+	wait_for(20 * MINUTE);
+	expect_kept(bob, &before, true);
+	expect_report(bob, "keeps the version of files/trip", true);
+}
+
 static void changes_of_a_version_that_is_shown_under_a_new_name_are_merged(void)
 {
 	const int plan = share_a_folder(2);
@@ -610,6 +633,7 @@ const struct scenario last_version_scenarios[] = {
 	SCENARIO(versions_with_the_same_rotten_block_are_not_kept),
 	SCENARIO(a_laptop_without_copies_keeps_no_versions_of_a_folder_with_a_hole),
 	SCENARIO(a_former_holder_keeps_and_reports_the_version_before_a_hole),
+	SCENARIO(a_former_holder_reports_its_version_if_the_present_one_is_lost_as_a_whole),
 	SCENARIO(changes_of_a_version_that_is_shown_under_a_new_name_are_merged),
 	SCENARIO(a_holder_shows_its_last_version_after_any_failure_to_fetch),
 	SCENARIO(a_holder_falls_back_to_an_imported_version_and_not_to_the_displaced_one),
