@@ -120,7 +120,8 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		{ { ". ", "If that was intended, end this report with: {command}",
 		    DISMISSES("folders_vanished") },
 		  { "; ",
-		    "if files were overwritten before that time, choose an earlier one from "
+		    "`cp state/removed batch` undoes a removal in pins/ on this machine. If "
+		    "files were overwritten before that time, choose an earlier one from "
 		    "files/~versions/. To bring back one folder, move it from there to files/. "
 		    "To set all folders on all machines back, so that later changes remain only "
 		    "as earlier versions: {command}",
