@@ -141,14 +141,20 @@ static bool parse_line(const char *line, size_t n, struct removal *ret)
 {
 	const char *end = line + n, *first = memchr(line, '\t', n);
 	const char *second = first ? memchr(first + 1, '\t', (size_t)(end - first - 1)) : NULL;
-	char *behind;
 
-	if (!second || !isdigit((unsigned char)*line) || second - first > AUTHOR_MAX)
+	if (!second || first == line || second - first > AUTHOR_MAX)
 		return false;
-	ret->time_s = strtoll(line, &behind, 10);
+	ret->time_s = 0;
+	for (const char *digit = line; digit < first; digit++) {
+		if (!isdigit((unsigned char)*digit))
+			return false;
+		ret->time_s = 10 * ret->time_s + (*digit - '0');
+		if (ret->time_s > RFC3339_MAX)
+			return false;
+	}
 	ret->author = (struct pin_text){ first + 1, (size_t)(second - first - 1) };
 	ret->pin = (struct pin_text){ second + 1, (size_t)(end - second - 1) };
-	return behind == first && ret->time_s <= RFC3339_MAX;
+	return true;
 }
 
 /* Extends the list to a line of @n bytes from the time @time_s. Returns 1, 0 if the list ends
