@@ -187,7 +187,7 @@ names() {
 @test "content that is not here, or not complete, is an error" {
 	with_kubo
 	local file=$BATS_TEST_TMPDIR/file cid leaf
-	api GET "/web/content/$(cid_of elsewhere)/info" | jq -e '.code == 404 and (.message | startswith("This peer"))'
+	api GET "/web/content/$(cid_of elsewhere)/info" | jq -e '.code == 404 and (.message | startswith("This machine"))'
 	api GET "/web/content/$(cid_of elsewhere)" | jq -e '.code == 404'
 	api GET "/web/content/nonsense" | jq -e '.code == 400'
 	head -c 1000000 /dev/urandom >"$file"
