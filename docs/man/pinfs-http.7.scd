@@ -377,8 +377,8 @@ connections of a machine, its maintenance, and "Take out of service". The
 fragments *#machines* and *#peers* lead to the list of machines.
 
 "Undo" normally stays beside a change as long as its folder has not changed
-again. For other pins, it reverts those that have not changed again. The undone
-state of a folder becomes an earlier version.
+again. For other pins, it reverts each pin that has not changed again. The
+undone state of a folder becomes an earlier version.
 
 ## Statuses of files
 

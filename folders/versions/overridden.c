@@ -233,8 +233,10 @@ static int add_item(struct cluster_request *rq, const struct store_txn *txn,
 	if (r < 0)
 		return r;
 	r = pinning_pass_on(cluster_change_of(rq)->candidates, NULL, &item->pin);
-	if (r < 0 || !overridden.by_passing)
-		return r < 0 ? r : 0;
+	if (r < 0)
+		return r;
+	if (!overridden.by_passing)
+		return 0;
 	return version_info_mark_passed(&item->pin, &rq->who.peer, clock_now_ns());
 }
 

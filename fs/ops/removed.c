@@ -17,7 +17,7 @@ struct removed_list {
 	uint64_t node;
 	struct spool text;
 	int64_t changed_ns; /* the last change of the pinset before the list was made */
-	uint64_t position;  /* of the log at that time */
+	uint64_t position;  /* the position of the removal log at that time */
 	int64_t made_ms;
 };
 

@@ -301,7 +301,7 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "collected again{end}: {command}",
 		    DISMISSES("kubo_lost_pins") } },
 		.meaning = "Pins have vanished from Kubo, usually because its database was damaged "
-			   "or replaced. pinfs restores its own pins, but not those that were made "
+			   "or replaced. pinfs restores its own pins, but not pins that were made "
 			   "in Kubo directly.",
 		.see = "docs/repair.md#kubo-has-lost-its-pins",
 	},
