@@ -55,6 +55,12 @@ holds_are() {
 	[ "$(ipfs pin ls -q --type=recursive | grep -c ^bafya)" = "$1" ]
 }
 
+# collect_garbage: also waits for the end of the collection, which the write does not.
+collect_garbage() {
+	echo 1 >"$M/ipfs/gc"
+	wait_for 30 jq -e '.peer_map[].running | not' "$M/ipfs/gc.result"
+}
+
 @test "an open file keeps its content until its last close, although its versions end and Kubo collects garbage" {
 	local name block
 	mkdir "$F/video"
@@ -78,7 +84,7 @@ holds_are() {
 		wait_for 20 fails kubo_pinned "$name"
 	done <"$D/versions"
 	wait_for 20 holds_are 3
-	echo 1 >"$M/ipfs/gc"
+	collect_garbage
 	cmp "$D/removed" - <&5
 	cmp "$D/replaced" - <&6
 	cmp "$D/earlier" - <&7
@@ -86,6 +92,6 @@ holds_are() {
 	stage "the close frees the space"
 	exec 5<&- 6<&- 7<&-
 	wait_for 20 holds_are 0
-	echo 1 >"$M/ipfs/gc"
+	collect_garbage
 	fails ipfs block stat --offline "$block"
 }

@@ -105,7 +105,8 @@ header() {
 	for name in film ''; do
 		exec 7<>"/dev/tcp/127.0.0.1/$(api_url | sed 's/.*://')"
 		printf '%s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: %s\r\n\r\n' \
-			"HEAD /web/files/content?path=$folder/$name" keep-alive "HEAD /" close >&7
+			"HEAD /web/files/content?path=$folder/$name" keep-alive "HEAD /" close >"$D/requests"
+		cat "$D/requests" >&7 # printf writes each line alone, and the first reply can close the connection.
 		timeout $((30 * PINFS_SLOW)) cat <&7 >"$D/replies"
 		exec 7>&-
 		grep '^Content-Disposition' "$D/replies"

@@ -57,7 +57,7 @@ status_of() {
 	at alice "$(example sh)" | grep -i 'sha256 fingerprint='
 	openssl x509 -in "$C/server.pem" -noout -ext extendedKeyUsage | grep 'Server Authentication'
 	run -1 openssl x509 -in "$C/server.pem" -noout -checkend $((825 * 86400))
-	[ "$(openssl x509 -in "$C/server.pem" -noout -text | grep -o 'CA:[A-Z]*')" = CA:FALSE ]
+	[ "$(openssl x509 -in "$C/server.pem" -noout -ext basicConstraints | grep -o 'CA:[A-Z]*')" = CA:FALSE ]
 	[ "$(stat -c %a "$C/server.key")" = 600 ]
 
 	stage "after the restart, only the right password opens the page and the files"
