@@ -4,6 +4,7 @@
 #include "cluster/members/links_internal.h"
 #include "cluster/members/no_copies.h"
 #include "net/relay/tunnel.h"
+#include "store/holes.h"
 #include "tracker/tracker.h"
 
 /* A pin has stalled after this time without progress. On a slow line, the relay itself can need
@@ -22,14 +23,23 @@ static bool has_stalled_pin(struct cluster *cluster, int64_t ms)
 }
 
 /* A peer with remote pins does not wait for a stall, because listings of their content are far less
- * patient. The failed pins include the copies with holes. */
+ * patient. A record with holes is no pin, so it is not among the failed ones. */
+static bool lacks_content(struct store *store)
+{
+	struct store_txn *txn;
+	bool lacks;
+
+	if (store_read(store, &txn) < 0)
+		return true;
+	lacks = store_info(txn)->by_status[STATUS_REMOTE] > 0 ||
+		store_info(txn)->by_status[STATUS_PIN_ERROR] > 0 || holes_may_exist(txn);
+	store_read_end(txn);
+	return lacks;
+}
+
 static bool may_lack_source(struct cluster *cluster)
 {
-	struct store_info info;
-
-	return store_info_read(cluster->opt.store, &info) < 0 ||
-	       info.by_status[STATUS_REMOTE] > 0 || info.by_status[STATUS_PIN_ERROR] > 0 ||
-	       has_stalled_pin(cluster, PIN_STALL_MS) ||
+	return lacks_content(cluster->opt.store) || has_stalled_pin(cluster, PIN_STALL_MS) ||
 	       kubo_waits_longest_ms(&cluster->kubo_waits) >= REQUEST_STALL_MS;
 }
 

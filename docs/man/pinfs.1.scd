@@ -303,9 +303,9 @@ pins through a third one, but not the status of pins.
   a separate container, and without a filter for loopback addresses. The Kubo of
   *ipfs-cluster-service*, or of *pinfs* before 0.3.0, gets no tunnel.
 - If the relay and two relayed peers keep all folders, these get all content
-  from the relay, and open their tunnel only when a pin or a read stalls.
-  Meanwhile, *ipfs cat* finds no content that only the other peer has, such as
-  that of a plain *ipfs add*. Pin its CID first.
+  from the relay. They open their tunnel only when a pin or a read stalls, or a
+  copy lacks blocks. Meanwhile, *ipfs cat* finds no content that only the other
+  peer has, such as that of a plain *ipfs add*. Pin its CID first.
 
 A Kubo with the profile *server* refuses private addresses, such as those of a
 VPN. Remove their range from its *Swarm.AddrFilters*. *pinfs* never sets that

@@ -1,8 +1,10 @@
 /* Scenarios with machines that cannot be dialled. bob and carol are laptops behind different
  * routers. Most servers hold no copies, so that content can pass only through a tunnel. */
+#include "tests/sim/world/keeping.h"
 #include "tests/sim/world/kubo/wires.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/raft_run.h"
+#include "tests/sim/world/record_ages.h"
 #include "tests/sim/world/routes.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
@@ -388,6 +390,27 @@ static void a_pin_that_the_server_cannot_supply_gets_a_tunnel_for_10_minutes(voi
 	expect_green();
 }
 
+/* The server has freed the version, so only the records of the laptops keep it. */
+static void a_record_that_the_server_cannot_supply_heals_through_a_tunnel(void)
+{
+	struct cid plan;
+
+	connect_laptops_without_tunnel();
+	plan = block_of(bob, "trip/plan.txt");
+	sleep_for(3 * HOUR);
+	expect_transfer(STORE_TIME, "trip/plan.txt");
+	settle();
+	if (files_free(alice, "trip") < 0)
+		wrong("alice cannot free the earlier versions: %s", files_error());
+	keeping_forget(alice);
+	record_ages_forget(alice);
+	wait_for(NEED_TIME + MINUTE);
+	expect_tunnel(false);
+	spoil_block(bob, &plan, "the former plan", BLOCK_MISSING);
+	scrub(bob);
+	expect_healed(2 * MINUTE, bob, &plan);
+}
+
 static void a_read_that_the_server_cannot_supply_does_not_fail(void)
 {
 	const int film = save_without_the_server();
@@ -449,6 +472,7 @@ const struct scenario relay_scenarios[] = {
 	SCENARIO(no_problem_shows_while_circuits_and_tunnels_are_set_up),
 	SCENARIO(peers_with_high_water_connections_start_no_circuits),
 	SCENARIO(a_pin_that_the_server_cannot_supply_gets_a_tunnel_for_10_minutes),
+	SCENARIO(a_record_that_the_server_cannot_supply_heals_through_a_tunnel),
 	SCENARIO(a_read_that_the_server_cannot_supply_does_not_fail),
 	SCENARIO(laptops_keep_a_tunnel_while_one_of_the_three_declines_a_folder),
 	SCENARIO(a_laptop_whose_kubo_never_dials_keeps_its_tunnel),
