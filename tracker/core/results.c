@@ -221,6 +221,14 @@ static int save_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 	return op->result == STATUS_PINNED || op->is_unsynced ? save_was_pinned(txn, &op->cid) : 0;
 }
 
+/* Kubo has nothing to unpin now. But a record of the version can heal, which pins it again. */
+static int release_lost_copy(struct store_txn *txn, const struct op *op)
+{
+	const int r = records_postpone_unpin(txn, &op->cid);
+
+	return r < 0 && r != -ENOENT ? r : tracker_release(txn, op->serial, &op->cid, false);
+}
+
 static int save_handover(struct store_txn *txn, const struct op *op)
 {
 	struct status_row old;
@@ -231,7 +239,7 @@ static int save_handover(struct store_txn *txn, const struct op *op)
 	/* Kubo has neither the pin nor all of the content, so there is no copy to keep. */
 	if (op->result == STATUS_PIN_ERROR && op->has_tried_pin && op->not_found &&
 	    op->interrupt != INTERRUPT_PREEMPT && !op->was_listed)
-		return tracker_release(txn, op->serial, &op->cid, false);
+		return release_lost_copy(txn, op);
 	return pin_state_record_check(txn, op->serial, &old, op->result, op->error);
 }
 

@@ -129,6 +129,32 @@ static void a_handover_does_not_refill_an_emptied_kubo(void)
 	settle();
 }
 
+/* The handover finds no copy to unpin. The record then heals, which pins the version again. */
+static void a_version_that_heals_after_its_handover_is_freed_too(void)
+{
+	struct cid root;
+
+	share_a_folder(2);
+	root = block_of(bob, "trip");
+	save(alice, "trip/plan.txt");
+	settle();
+	unplug(bob);
+	spoil_block(bob, &root, "the former root", BLOCK_MISSING);
+	scrub(bob);
+	wait_for(MINUTE);
+	choose(bob, CHOICE_NO);
+	lose_pins(bob, true);
+	collect_through_peer(bob);
+	wait_for(3 * MINUTE);
+	spoil(bob, "trip/plan.txt", BLOCK_MISSING); /* That puts all versions in doubt. */
+	scrub(bob);
+	wait_for(MINUTE);
+	plug_in(bob);
+	expect_healed(5 * MINUTE, bob, &root);
+	expect_freed(bob, &root);
+	settle();
+}
+
 static void a_handover_continues_after_a_reset(void)
 {
 	const struct cid leaf = share_a_film(2);
@@ -209,6 +235,7 @@ const struct scenario declined_scenarios[] = {
 	SCENARIO(a_half_fetched_folder_is_not_completed_for_its_handover),
 	SCENARIO(a_scrub_does_not_refill_an_emptied_kubo_with_a_folder_that_is_given_up),
 	SCENARIO(a_handover_does_not_refill_an_emptied_kubo),
+	SCENARIO(a_version_that_heals_after_its_handover_is_freed_too),
 	SCENARIO(a_handover_continues_after_a_reset),
 	SCENARIO(no_frees_no_block_that_the_remaining_holder_has_lost),
 	SCENARIO(a_change_of_a_folder_that_nobody_wants_outlives_its_base),
