@@ -289,7 +289,8 @@ static const char *choices_hint(const struct candidates_view *view)
 
 /* Sets @item to the pin @from with the number of copies in @setting, and allocates as many members
  * as are available. A member that is no longer allocated keeps its copy until the others have
- * theirs (cluster/replicas/handover.c). */
+ * theirs (cluster/replicas/handover.c). Members with `no` get the allocations that are left, so
+ * that the minimum falls when the version becomes an earlier one. */
 static int place(struct cluster_request *rq, const struct pin *from, struct setting setting,
 		 struct cluster_item *item, struct err *e)
 {
@@ -304,6 +305,8 @@ static int place(struct cluster_request *rq, const struct pin *from, struct sett
 	if (r == 0)
 		r = pinning_place(cluster_change_of(rq)->candidates, NULL, &wanted, &wanted,
 				  &item->pin, e);
+	if (r == 0)
+		r = pinning_add_givers(cluster_change_of(rq)->candidates, &item->pin);
 	item->as_it_was = true;
 	pin_deinit(&wanted);
 	if (r == 0 && setting.copies > 0 && item->pin.n_allocations == 0)

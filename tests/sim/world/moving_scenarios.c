@@ -108,6 +108,21 @@ static void a_lower_number_ends_the_wait_for_a_taker(void)
 	expect_held(alice, "trip", 2);
 }
 
+static void a_lower_number_ends_the_warning_of_a_folder_that_never_had_its_copies(void)
+{
+	share_a_folder(2);
+	need(set_copies(alice, "", "2"));
+	say(bob, CHOICE_NO, "work");
+	wait_for(MOVE_TIME);
+	store(alice, "work");
+	store(bob, "work");
+	wait_for(AWAKE_TIME);
+	expect_too_few(alice, true);
+	need(set_copies(alice, "work", "1"));
+	expect_held(alice, "work", 2);
+	expect_too_few(alice, false);
+}
+
 static void a_laptop_with_yes_takes_a_folder_over_and_gives_it_back(void)
 {
 	share_two_versions();
@@ -377,6 +392,7 @@ const struct scenario moving_scenarios[] = {
 	SCENARIO(another_machine_takes_all_versions_in_raft_mode),
 	SCENARIO(a_present_version_waits_for_a_taker_and_stays_writable),
 	SCENARIO(a_lower_number_ends_the_wait_for_a_taker),
+	SCENARIO(a_lower_number_ends_the_warning_of_a_folder_that_never_had_its_copies),
 	SCENARIO(a_laptop_with_yes_takes_a_folder_over_and_gives_it_back),
 	SCENARIO(a_new_version_avoids_a_machine_that_is_off_after_its_no),
 	SCENARIO(a_folder_stays_writable_while_its_only_taker_is_off),
