@@ -19,7 +19,7 @@
 #define REST_SHARE 100 /* A search adds a pause of so many times the duration of its reading. */
 
 struct loss {
-	uint64_t key;   /* a hash of the lost paths, their moves, and the kept versions */
+	uint64_t key;   /* see key_of */
 	int64_t due_ms; /* INT64_MAX after the salvage */
 	int64_t pause_ms;
 	bool is_found; /* The running search has found the loss. */
@@ -342,18 +342,36 @@ static void plan_deinit(struct salvage *plan)
 
 /* ---- when it is salvaged ---- */
 
+static uint64_t hash_version(const struct version_vector *version)
+{
+	return hash_short(version->cid.bytes, version->cid.len);
+}
+
+/* Returns a hash of all that decides what the salvage @plan copies. If it left something out, a
+ * copy would appear only after the next start. */
+static uint64_t key_of(const struct salvage *plan)
+{
+	uint64_t key = 0;
+
+	buf_each_text (path, &plan->paths) {
+		const struct former_place *place = byte_map_get(&plan->moved, path, strlen(path));
+
+		key += hash_short(path, strlen(path));
+		if (place)
+			key += hash_version(place->version) + hash_version(place->next);
+	}
+	for (size_t i = 0; i < plan->n_kept; i++)
+		key += hash_version(&plan->kept[i]);
+	return key;
+}
+
 /* Returns the entry for @plan, or NULL without memory. A new one is due after @rank turns. */
 static struct loss *note_loss(struct salvage_search *search, const struct salvage *plan,
 			      unsigned rank)
 {
-	uint64_t key = 0;
+	const uint64_t key = key_of(plan);
 	size_t i = 0;
 
-	buf_each_text (path, &plan->paths)
-		key += hash_short(path, strlen(path)) +
-		       (byte_map_get(&plan->moved, path, strlen(path)) != NULL);
-	for (size_t k = 0; k < plan->n_kept; k++)
-		key += hash_short(plan->kept[k].cid.bytes, plan->kept[k].cid.len);
 	while (i < search->n && search->v[i].key != key)
 		i++;
 	if (i == search->n) {

@@ -377,6 +377,43 @@ static void a_version_beside_the_lost_one_does_not_prevent_that(void)
 	expect_readable(theirs);
 }
 
+static struct cid agreed_version(void)
+{
+	settle();
+	return block_of(alice, "trip");
+}
+
+/* The merge that has moved the hole expires first, and the salvage then reads another version. */
+static void a_restart_finds_nothing_to_salvage_that_the_running_peer_has_overlooked(void)
+{
+	struct cid before, after;
+
+	share_a_folder(3);
+	sleep_for(3 * HOUR);
+	unplug(bob);
+	save(alice, "trip/plan.txt");
+	save(bob, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	sleep_for(3 * HOUR);
+	plug_in(bob);
+	block_kubo(bob);
+	lose_bob_and("trip/plan.txt");
+	remove_peer(alice, bob);
+	await_name(alice, "trip", ".conflict-");
+	for (int i = 0; i < 2; i++) {
+		save(alice, "trip/plan.txt");
+		wait_for(MINUTE);
+	}
+	sleep_for(3 * DAY);
+	before = agreed_version();
+	stop(alice);
+	start(alice);
+	wait_for(MINUTE);
+	after = agreed_version();
+	if (!cid_equal(&before, &after))
+		wrong("the restart has changed the folder");
+}
+
 static void a_clock_that_is_set_back_does_not_keep_a_dead_machine_up(void)
 {
 	share_a_folder(2);
@@ -411,6 +448,7 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
 	SCENARIO(the_earlier_content_of_a_moved_file_comes_back_beside_its_hole),
 	SCENARIO(a_version_beside_the_lost_one_does_not_prevent_that),
+	SCENARIO(a_restart_finds_nothing_to_salvage_that_the_running_peer_has_overlooked),
 	SCENARIO(a_clock_that_is_set_back_does_not_keep_a_dead_machine_up),
 	{ NULL },
 };
