@@ -1,5 +1,7 @@
 #include "tests/sim/world/loss_steps.h"
 
+#include <string.h>
+
 #include "tests/sim/world/causes.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
@@ -11,6 +13,10 @@
 #include "tests/sim/world/tally.h"
 
 static bool is_awaited[MACHINES_MAX];
+/* For each dead machine, the member that has removed it, and whether that one was restored since.
+ */
+static const struct machine *removers[MACHINES_MAX];
+static bool is_remover_restored[MACHINES_MAX];
 static bool has_lasting_ping; /* A machine has died while its clock was ahead of another one. */
 
 /* ---- blocks ---- */
@@ -133,7 +139,29 @@ bool remove_peer(struct machine *machine, const struct machine *dead)
 		return false;
 	}
 	is_awaited[dead->index] = false;
+	removers[dead->index] = machine;
+	is_remover_restored[dead->index] = false;
 	return true;
+}
+
+void removals_note_restore(const struct machine *machine)
+{
+	each_machine (dead)
+		is_remover_restored[dead->index] |= removers[dead->index] == machine;
+}
+
+void remove_again_if_asked(struct machine *machine)
+{
+	static struct buf problems;
+
+	each_machine (dead) {
+		if (!is_remover_restored[dead->index] || is_member(dead) || !is_member(machine))
+			continue;
+		files_check_health(machine, &problems);
+		if (strstr((const char *)problems.data, peer_id_of(dead)) &&
+		    strstr((const char *)problems.data, "to peers/remove"))
+			remove_peer(machine, dead);
+	}
 }
 
 bool is_dead_machine_awaited(void)

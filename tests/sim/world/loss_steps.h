@@ -31,6 +31,12 @@ void revive_machine(struct machine *machine);
 /* Writes the ID of @dead to peers/remove. Returns whether that has succeeded. */
 bool remove_peer(struct machine *machine, const struct machine *dead);
 
+/* Notes that @machine has got its backup, which may be older than a removal that only it knew. */
+void removals_note_restore(const struct machine *machine);
+
+/* Repeats such a removal if health/problems of @machine asks for it. */
+void remove_again_if_asked(struct machine *machine);
+
 /* Returns whether the peers may still wait for a destroyed machine. */
 bool is_dead_machine_awaited(void);
 

@@ -377,6 +377,28 @@ static void a_version_beside_the_lost_one_does_not_prevent_that(void)
 	expect_readable(theirs);
 }
 
+static void a_report_asks_again_for_a_removal_that_a_restored_disk_has_forgotten(void)
+{
+	const int plan = share_a_folder(3);
+
+	back_up(alice);
+	upload_half(bob, "trip/plan.txt");
+	destroy_machine(bob);
+	wait_for(MINUTE);
+	unplug(carol);
+	remove_peer(alice, bob);
+	restore(alice);
+	mend(alice);
+	mend(carol);
+	wait_for(5 * MINUTE);
+	if (files_has_problem(carol, PROBLEM_FILES_MISSING))
+		wrong("carol should still wait for bob");
+	remove_again_if_asked(carol);
+	await_name(carol, "trip", ".conflict-");
+	settle();
+	expect_readable(plan);
+}
+
 static struct cid agreed_version(void)
 {
 	settle();
@@ -448,6 +470,7 @@ const struct scenario lost_merge_scenarios[] = {
 	SCENARIO(a_lost_folder_that_a_merge_has_renamed_is_brought_back),
 	SCENARIO(the_earlier_content_of_a_moved_file_comes_back_beside_its_hole),
 	SCENARIO(a_version_beside_the_lost_one_does_not_prevent_that),
+	SCENARIO(a_report_asks_again_for_a_removal_that_a_restored_disk_has_forgotten),
 	SCENARIO(a_restart_finds_nothing_to_salvage_that_the_running_peer_has_overlooked),
 	SCENARIO(a_clock_that_is_set_back_does_not_keep_a_dead_machine_up),
 	{ NULL },

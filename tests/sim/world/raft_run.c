@@ -222,16 +222,41 @@ static int run_request(struct daemon *daemon, void *arg)
 	return r;
 }
 
+/* A readmission begins with a removal. If a fault ends it there, the only server may relay for no
+ * member any more, and no leader can be elected. The user then opens the port of another peer. */
+static void replace_if_only_relay(struct machine *blank)
+{
+	struct machine *without_it = NULL;
+
+	each_member (member) {
+		const struct raft_status status = status_of(member);
+
+		if (status.leads)
+			return;
+		if (status.n_listed == n_members - 1)
+			without_it = member;
+	}
+	if (!without_it)
+		return;
+	replace_last_server(without_it, blank);
+	routes_await_keepalives();
+	wait_for(READMISSION_TIME_MAX);
+}
+
 /* An election makes the leader forget a pending readmission. If the peer does not repeat its
  * request soon enough, peerset_check_nonmember tells it that it was removed, although its new
  * server has never been a member. The peer then asks its user to add it again. */
 static void add_if_left_out(struct machine *machine)
 {
 	struct machine *other = any_member_but(machine);
-	const struct machine *entry = routes_find_entry(machine, other);
+	const struct machine *entry;
 
-	if (!status_of(machine).is_blank || status_of(other).n_listed == n_members)
+	if (!status_of(machine).is_blank)
 		return;
+	replace_if_only_relay(machine);
+	if (status_of(other).n_listed == n_members)
+		return;
+	entry = routes_find_entry(machine, other);
 	tell("(a known fault: the peer of %s is left out, so its user writes to peers/add)",
 	     machine->name);
 	peer_call(machine, run_request,

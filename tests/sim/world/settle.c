@@ -370,6 +370,7 @@ void settle(void)
 			each_machine (machine) {
 				verify_if_asked(machine);
 				add_address_if_asked(machine);
+				remove_again_if_asked(machine);
 				if (has_slept && is_member(machine))
 					remove_draft_if_asked(machine);
 			}

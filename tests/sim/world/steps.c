@@ -752,6 +752,7 @@ static void copy_backup(struct machine *machine, const struct machine *source)
 	record_ages_forget(machine);
 	judge_note_restore(source);
 	chosen_note_restore(machine, source);
+	removals_note_restore(machine);
 }
 
 void restore(struct machine *machine)
