@@ -31,7 +31,7 @@ static const int64_t wrong_dates[WRONG_DATES] = { 12 * 3600, FIXTURE_START + 365
 struct snapshot {
 	struct path *path; /* NULL once it is removed */
 	int64_t time;      /* the time that the clock showed */
-	const struct model_block *photos;
+	const struct model_block *photos, *database;
 	bool is_own, is_complete;
 	bool is_promised; /* It must stay for good. */
 };
@@ -148,17 +148,21 @@ static struct snapshot *complete_before(struct disk *disk, size_t index, bool mu
 static void note_snapshot(struct disk *disk, bool is_own)
 {
 	struct snapshot *old = complete_before(disk, disk->n_snapshots, true);
+	const struct snapshot *last =
+	    disk->n_snapshots > 0 ? &disk->snapshots[disk->n_snapshots - 1] : NULL;
 	struct snapshot *new = &disk->snapshots[disk->n_snapshots++];
 
 	assert_in_range(disk->n_snapshots, 1, ARRAY_LEN(disk->snapshots));
 	*new = (struct snapshot){
-		test_malloc(sizeof(struct path)), clock_s, photos, is_own, !lost, !is_own
+		test_malloc(sizeof(struct path)), clock_s, photos, database, is_own, !lost, !is_own
 	};
 	*new->path = f->job->snapshot;
 	/* Beside a save by hand, the database can seem lost. */
 	disk->n_excuses += is_own ? 0 : 2;
+	/* So it can after two saves of one day, since the second one has replaced nothing. */
+	disk->n_excuses += is_own && last && last->is_own && last->database == database;
 	/* An incomplete snapshot can be the last one before a loss too. */
-	disk->n_excuses += new > disk->snapshots && !new[-1].is_complete &&new[-1].photos != photos;
+	disk->n_excuses += last && !last->is_complete && last->photos != photos;
 	if (counts(new) && old && old->photos != photos) {
 		const struct snapshot *before =
 		    complete_before(disk, (size_t)(old - disk->snapshots), false);
@@ -295,6 +299,7 @@ static void tick(void)
 
 static void save_by_hand(struct disk *disk)
 {
+	sim_say("#  a save by hand\n");
 	f->tickets = NULL;
 	f->time = clock_s;
 	assert_run_at(f, ARCHIVE_SAVE, disk->path.s, lost ? -EIO : 0);
@@ -305,8 +310,10 @@ static void save_by_hand(struct disk *disk)
 static void change_the_world(void)
 {
 	replace(&database, "database", DATABASE_BYTES);
-	if (sim_roll(150) == 0)
+	if (sim_roll(150) == 0) {
+		sim_say("#  the photos are replaced\n");
 		replace(&photos, "photos", PHOTOS_BYTES);
+	}
 	if (lost ? sim_chance(20) : sim_chance(1))
 		replace(&lost, "lost", lost ? 0 : 20);
 	if (lost)
