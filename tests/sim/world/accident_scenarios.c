@@ -9,6 +9,7 @@
 #include "tests/sim/world/system/replace.h"
 
 #define HIDDEN "write 2 stays unreadable"
+#define EXPIRY_MINUTES 6 /* A peer looks for expired pins every 5 minutes. */
 
 static bool hides_reports;
 
@@ -86,10 +87,13 @@ static void the_judge_refuses_that_if_the_reported_version_lacks_the_write(void)
 	plug_in(alice);
 	wait_for(5 * MINUTE);
 	sleep_for(8 * DAY);
+	for (int i = 0; !files_has_problem(alice, PROBLEM_VERSION_KEPT); i++) {
+		need(i < EXPIRY_MINUTES);
+		wait_for(MINUTE);
+	}
 	each_machine (machine)
 		if (is_member(machine))
 			node_spoil(node_of(machine), &hotel, BLOCK_MISSING);
-	need(files_has_problem(alice, PROBLEM_VERSION_KEPT));
 	settle();
 }
 

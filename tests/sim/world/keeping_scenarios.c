@@ -113,6 +113,7 @@ static void the_week_of_the_last_complete_version_begins_when_the_next_one_is_co
 	share_a_folder(2);
 	keeping_name_time(bob, before);
 	set_kubo_limit(bob, 1);
+	wait_for(MINUTE); /* Until pinfs has read the limit, it would pin the next version. */
 	save(alice, "trip/plan.txt");
 	wait_for(MINUTE);
 	sleep_for(8 * DAY);
