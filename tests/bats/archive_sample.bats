@@ -97,8 +97,9 @@ restored_listing() {
 	(cd "$M/files" && listing site site~versions/*/)
 }
 
-@test "the archive of release 32364e88 passes a check, and each snapshot restores exactly its listing" {
-	local snapshot store=$project/tests/stores/schema3-32364e88 restored=$BATS_TEST_TMPDIR/restored
+# restores_its_listing COMMIT
+restores_its_listing() {
+	local snapshot store=$project/tests/stores/schema3-$1 restored=$BATS_TEST_TMPDIR/restored
 	rm -r "$A"
 	cp -r "$store/archive" "$A"
 	for snapshot in "$A"/*.car; do
@@ -115,4 +116,12 @@ restored_listing() {
 	done
 	diff "$store/archive.listing" "$restored"
 	diff -r "$store/archive" "$A"
+}
+
+@test "the archive of release 32364e88 passes a check, and each snapshot restores exactly its listing" {
+	restores_its_listing 32364e88
+}
+
+@test "the archive of release 9f3f00cb passes a check, and each snapshot restores exactly its listing" {
+	restores_its_listing 9f3f00cb
 }
