@@ -198,11 +198,10 @@ lead_from_behind_nat() {
 }
 
 @test "unchanged tags last for minutes, but a lost peer counts as down when its ping expires, also on an earlier relay" {
-	local latest n
-	latest=$(<"$project/tests/peers/latest-release")
-	skip_without_release "$latest"
-	PINFS=$(release_program "$latest") ours_init 1
-	PINFS=$(release_program "$latest") ours_start 1
+	local n
+	skip_without_release 32364e88 # the last release whose own tags are short-lived
+	PINFS=$(release_program 32364e88) ours_init 1
+	PINFS=$(release_program 32364e88) ours_start 1
 	for n in 3 4; do
 		ours_init "$n" '.informer.tags.metric_ttl = "30s"'
 		peers_know "$n" 1

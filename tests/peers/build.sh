@@ -99,7 +99,7 @@ compile_release() (
 # A program that no longer starts has lost its libraries in an upgrade.
 releases() {
 	local commit cached
-	for commit in 8444df97 87ba3579 d61bf9fc "$(<latest-release)"; do
+	for commit in 8444df97 87ba3579 d61bf9fc 32364e88 "$(<latest-release)"; do
 		cached=$cache/pinfs-$commit
 		if ! "$cached" --version >/dev/null 2>&1; then
 			git cat-file -e "$commit^{commit}" 2>/dev/null || {
