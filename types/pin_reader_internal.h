@@ -1,11 +1,14 @@
 /*
  * Private to the files that implement types/pin_reader.h. pin_reader.c splits the input into JSON
- * values and lines, pin_reader_value.c turns them into entries, and pin_reader_line.c parses the
- * lines that are not JSON.
+ * values and lines, and pin_reader_value.c turns them into entries. pin_reader_line.c parses the
+ * lines of lists and tables, and pin_reader_change.c those of a batch.
  */
 #pragma once
 
+#include <ctype.h>
 #include <stddef.h>
+#include <string.h>
+#include <strings.h>
 
 #include "types/pin_reader.h"
 
@@ -25,6 +28,33 @@
 
 /* Sets @e to "line L, column C: @why" for the position @pos. Returns @code. */
 int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct err *e);
+
+/* Removes the spaces and tabs at both ends of @text. */
+static inline void text_trim(struct pin_text *text)
+{
+	while (text->n > 0 && isblank((unsigned char)*text->p))
+		text->p++, text->n--;
+	while (text->n > 0 && isblank((unsigned char)text->p[text->n - 1]))
+		text->n--;
+}
+
+/* Returns whether @text begins with @with, in any letter case. */
+static inline bool text_begins(const struct pin_text *text, const char *with)
+{
+	return text->n >= strlen(with) && strncasecmp(text->p, with, strlen(with)) == 0;
+}
+
+/* Removes the next word, which ends before one of the characters @stop, from the front of @text. */
+static inline struct pin_text text_take_word(struct pin_text *text, const char *stop)
+{
+	struct pin_text word = { text->p, 0 };
+
+	while (word.n < text->n && !strchr(stop, word.p[word.n]))
+		word.n++;
+	text->p += word.n, text->n -= word.n;
+	text_trim(text);
+	return word;
+}
 
 /* ---- pin_reader_value.c ---- */
 
@@ -74,6 +104,12 @@ int reader_note_added(struct pin_reader *reader, struct err *e);
 /* Treats the name of the current entry as a path, and copies its first component to @ret. Returns
  * whether the path has more components. */
 bool reader_top_folder(const struct pin_reader *reader, char ret[PIN_FOLDER_BYTES]);
+
+/* ---- pin_reader_change.c ---- */
+
+/* Parses @text, a line that is not empty, into the reader's current entry if it is a line of a
+ * batch. Returns 1 if it is, 0 if it is a line of a list or a table, or -errno. */
+int reader_change(struct pin_reader *reader, struct pin_text text, struct err *e);
 
 /* Users may write a CID as a URL. If the URL @link has the query parameter "filename" and the
  * current entry is unnamed, gives the entry that name. Does not set PIN_KEY_NAME in

@@ -1,6 +1,6 @@
 /*
- * Reads the lines of a file that are not JSON: the lines of a batch, what `ipfs add` and `ipfs pin
- * ls` print, lists of CIDs, and tables. Once a table has begun, every line is one of its rows.
+ * Reads the lines of a file that are not JSON: what `ipfs add` and `ipfs pin ls` print, lists of
+ * CIDs, and tables. Once a table has begun, every line is one of its rows.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -21,31 +21,6 @@ struct cell {
 	const char *at;       /* its start in the row */
 };
 
-static void trim(struct pin_text *text)
-{
-	while (text->n > 0 && isblank((unsigned char)*text->p))
-		text->p++, text->n--;
-	while (text->n > 0 && isblank((unsigned char)text->p[text->n - 1]))
-		text->n--;
-}
-
-static bool begins(const struct pin_text *text, const char *with)
-{
-	return text->n >= strlen(with) && strncasecmp(text->p, with, strlen(with)) == 0;
-}
-
-/* Removes the next word, which ends before one of the characters @stop, from the front of @text. */
-static struct pin_text take_word(struct pin_text *text, const char *stop)
-{
-	struct pin_text word = { text->p, 0 };
-
-	while (word.n < text->n && !strchr(stop, word.p[word.n]))
-		word.n++;
-	text->p += word.n, text->n -= word.n;
-	trim(text);
-	return word;
-}
-
 /* Whether the text only structures a list or table: "1.", "[ ]", "[x]", "|---|". */
 static bool is_mark(const struct pin_text *text)
 {
@@ -62,7 +37,7 @@ static bool is_mark(const struct pin_text *text)
 
 static bool equals(const struct pin_text *text, const char *word)
 {
-	return text->n == strlen(word) && begins(text, word);
+	return text->n == strlen(word) && text_begins(text, word);
 }
 
 /* Whether the text is a mode as `ipfs pin ls` prints it. */
@@ -86,7 +61,7 @@ static bool is_like_cid(struct pin_text text)
 
 	for (size_t i = 0; i < text.n && word < CID_LIKE; i++)
 		word = strchr(" " PIN_SEPARATORS, text.p[i]) ? 0 : word + 1;
-	return word == CID_LIKE || begins(&text, "Qm") || begins(&text, "baf") ||
+	return word == CID_LIKE || text_begins(&text, "Qm") || text_begins(&text, "baf") ||
 	       memmem(text.p, text.n, "ipns", 4);
 }
 
@@ -96,59 +71,6 @@ static bool is_cid(struct pin_text text, struct cid *ret)
 	cid_text_trim(&text);
 	return text.n > 0 && *text.p != '#' && (*text.p == '[' || !memchr(text.p, ' ', text.n)) &&
 	       cid_text_parse(text.p, text.n, ret, NULL) == 0;
-}
-
-int reader_name_by_link(struct pin_reader *reader, struct pin_text link)
-{
-	char *name;
-
-	if (reader->pin.name.n > 0 || !memchr(link.p, '?', link.n))
-		return 0;
-	name = pin_alloc(&reader->pin, link.n + 1);
-	if (!name)
-		return -ENOMEM;
-	reader->pin.name = (struct pin_text){ name, cid_text_file_name(link.p, link.n, name) };
-	return 0;
-}
-
-/* ---- lines of a batch: "+CID", "+CID {options}", "?CID {options}" and "-CID" ---- */
-
-/* Other lines that begin with "?" are those of a list, or rows of a table. */
-static bool is_for_missing_pin(struct pin_text text)
-{
-	struct pin_text word;
-	struct cid cid;
-
-	if (!begins(&text, "?"))
-		return false;
-	text.p++, text.n--;
-	word = take_word(&text, " \t{");
-	return begins(&text, "{") && cid_text_parse(word.p, word.n, &cid, NULL) == 0;
-}
-
-static int read_mark(struct pin_reader *reader, struct pin_text text, struct err *e)
-{
-	const char *line = text.p;
-	struct pin_text word;
-	struct cid cid;
-
-	text.p++, text.n--;
-	word = take_word(&text, " \t{");
-	if (cid_text_parse(word.p, word.n, &cid, e) < 0)
-		return -EINVAL;
-	if (*line != '-' && text.n > 0) {
-		reader->entry = *line == '?' ? PIN_ENTRY_MISSING : PIN_ENTRY_WHOLE;
-		return pin_json_decode_document(text.p, text.n, reader->start.line,
-						reader->start.column + (size_t)(text.p - line),
-						&cid, &reader->pin, &reader->mode, &reader->keys,
-						e);
-	}
-	if (text.n > 0)
-		return err_set(e, -EINVAL,
-			       "unexpected text after the CID: an unpin line is -CID alone");
-	cid_copy(&reader->pin.cid, &cid);
-	reader->entry = *line == '-' ? PIN_ENTRY_REMOVE : PIN_ENTRY_PART;
-	return *line == '-' ? 0 : reader_name_by_link(reader, word);
 }
 
 /* ---- tables ---- */
@@ -186,7 +108,7 @@ static int split(struct pin_reader *reader, struct pin_text text, char separator
 			return err_set(e, -EINVAL, "this cell has no closing quotation mark");
 		to += cell->text.n;
 		if (!quoted)
-			trim(&cell->text);
+			text_trim(&cell->text);
 		if (text.n == 0)
 			return n;
 	}
@@ -393,7 +315,7 @@ static int read_row(struct pin_reader *reader, struct pin_options *options,
 	struct cell cells[PIN_COLUMNS_MAX];
 	int n = split(reader, *text, reader->separator, cells, e);
 
-	if (n < 0 || (n == 1 && begins(&cells[0].text, "#"))) /* a comment, not a row */
+	if (n < 0 || (n == 1 && text_begins(&cells[0].text, "#"))) /* a comment, not a row */
 		return n < 0 ? n : 0;
 	if (is_heading(reader, cells, n))
 		return read_heading(reader, cells, n, e);
@@ -462,9 +384,9 @@ int reader_note_added(struct pin_reader *reader, struct err *e)
  * "indirect", perhaps with "through CID". */
 static bool take_mode(struct pin_options *options, struct pin_text *rest)
 {
-	struct pin_text text = *rest, word = take_word(&text, " ");
+	struct pin_text text = *rest, word = text_take_word(&text, " ");
 
-	if (!is_mode(&word) || (*word.p == 'i' && text.n > 0 && !begins(&text, "through ")))
+	if (!is_mode(&word) || (*word.p == 'i' && text.n > 0 && !text_begins(&text, "through ")))
 		return false;
 	*rest = text;
 	return pin_option_set_text(options, "mode", word.p, word.n, NULL) == 0;
@@ -479,7 +401,7 @@ static int skip_title(struct pin_reader *reader, struct pin_text text, const cha
 	if (!reader->unclear)
 		reader->title = reader->start;
 	reader->title_is_cid = equals(&text, "cid") || equals(&text, "\"cid\"");
-	for (size_t i = 0; i < text.n && !begins(&text, "sep="); i++)
+	for (size_t i = 0; i < text.n && !text_begins(&text, "sep="); i++)
 		reader->unclear |= strchr(PIN_SEPARATORS, text.p[i]) != NULL;
 	return 0;
 }
@@ -497,7 +419,7 @@ static int read_listed(struct pin_reader *reader, struct pin_options *options, s
 	int ret;
 
 	do {
-		word = take_word(&rest, " ");
+		word = text_take_word(&rest, " ");
 		word.n -= word.n > 0 && strchr(",;:", word.p[word.n - 1]);
 	} while (cid_text_parse(word.p, word.n, &reader->pin.cid, &why) < 0 && rest.n > 0);
 	if (!cid_defined(&reader->pin.cid))
@@ -508,13 +430,13 @@ static int read_listed(struct pin_reader *reader, struct pin_options *options, s
 	for (int depth = link != NULL; depth > 0 && open > text.p;)
 		open--, depth += (*open == ']') - (*open == '[');
 	before = (struct pin_text){ text.p, (size_t)(open - text.p) };
-	trim(&before);
+	text_trim(&before);
 	if (is_mark(&before))
 		before.n = 0;
 	if (equals(&before, "unpinned") || equals(&before, "removed"))
 		return err_set(e, -EINVAL, NOT_PINNED);
 	if (equals(&before, "pinned")) { /* by `ipfs pin add` */
-		const char *mode = begins(&rest, "direct") ? "direct" : "recursive";
+		const char *mode = text_begins(&rest, "direct") ? "direct" : "recursive";
 
 		return pin_option_set_text(options, "mode", mode, strlen(mode), e);
 	}
@@ -523,11 +445,11 @@ static int read_listed(struct pin_reader *reader, struct pin_options *options, s
 		return ret < 0 ? ret : reader_note_added(reader, e);
 	}
 	before.n -= before.n > 0 && before.p[before.n - 1] == ':';
-	if (begins(&rest, "#"))
+	if (text_begins(&rest, "#"))
 		rest.n = 0;
 	if (link || before.n > 0 || !take_mode(options, &rest))
 		for (text = rest; text.n > 0;) {
-			word = take_word(&text, " ");
+			word = text_take_word(&text, " ");
 			if (cid_text_parse(word.p, word.n, &other, NULL) == 0)
 				return err_set(e, -EINVAL,
 					       "several CIDs in a line: write one per line");
@@ -549,23 +471,24 @@ static int read_listed(struct pin_reader *reader, struct pin_options *options, s
 static int read_line(struct pin_reader *reader, struct pin_options *options, struct pin_text text,
 		     struct err *e)
 {
-	struct pin_text rest = text, word = take_word(&rest, " " PIN_SEPARATORS);
+	struct pin_text rest = text, word = text_take_word(&rest, " " PIN_SEPARATORS);
 	struct cid cid;
 	bool is_list = is_cid(word, &cid) && rest.n > 0 && text.p[word.n] == ' ' &&
 		       !strchr(PIN_SEPARATORS, *rest.p);
 	bool is_link = memmem(text.p, text.n, "](", 2) &&
-		       (*text.p == '[' || (is_mark(&word) && begins(&rest, "[")));
+		       (*text.p == '[' || (is_mark(&word) && text_begins(&rest, "[")));
+	int ret;
 
 	if (*text.p == '#' && begins_table(reader, &text))
 		return err_set(e, -EINVAL,
 			       "a comment or a row? Remove it, or write \"name,cid\" above it");
 	if (*text.p == '#')
 		return 0;
-	if (begins(&text, "//"))
+	if (text_begins(&text, "//"))
 		return err_set(e, -EINVAL, NOT_PINNED);
-	if ((strchr("+-", *text.p) && (text.n == 1 || !isblank((unsigned char)text.p[1]))) ||
-	    is_for_missing_pin(text))
-		return read_mark(reader, text, e);
+	ret = reader_change(reader, text, e);
+	if (ret != 0)
+		return ret < 0 ? ret : 0;
 	/* The line may be an item of a Markdown list. */
 	if (text.n > 1 && strchr("-*+", *text.p) && isblank((unsigned char)text.p[1])) {
 		reader->dashed = *text.p == '-' && *rest.p != '[';
@@ -589,7 +512,7 @@ int reader_line(struct pin_reader *reader, const char *text, size_t n, struct er
 			       "colours for a terminal: write the file without them, such as with "
 			       "jq -M");
 	if (!reader->separator)
-		trim(&line);
+		text_trim(&line);
 	/* A lone "+" or "-" is not skipped: it is an entry that lacks its CID. */
 	if (is_mark(&line) && (line.n != 1 || !strchr("+-", *line.p)))
 		return 0;
