@@ -44,7 +44,7 @@ static int set_expiry(struct pin_options *options, const char *option, struct pi
 	int64_t ns;
 
 	if (is_one_of(value, "never|no|none|forever"))
-		return set_word(options, "expire_at", "0001-01-01T00:00:00Z", e);
+		return set_word(options, "expire_at", "never", e);
 	return set_as_written(
 	    options, spelled_duration(value.p, value.n, &ns) == 0 ? "expire_in" : option, value, e);
 }

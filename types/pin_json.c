@@ -1,10 +1,13 @@
 #include "types/pin_json.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "types/json_scan.h"
+#include "types/pin_field.h"
+#include "types/pin_heading.h"
 #include "types/status.h"
 #include "util/container.h"
 #include "util/utf8.h"
@@ -12,8 +15,14 @@
 struct decoder {
 	struct scan scan;
 	struct pin_options options;
-	const char *key; /* the current key, for messages */
-	bool nested;     /* in the object "pin" of an entry */
+	const char *key;    /* the current key, for messages */
+	bool nested;        /* in the object "pin" of an entry */
+	unsigned own_names; /* the PIN_KEY_* bits of the keys that had the name of their field */
+	/* The last alias of an option, such as "title", over which the option's own name wins. */
+	const struct pin_option *alias;
+	/* The first unknown key that looks like a typo of the option @resembled. */
+	struct pin_text typo;
+	const struct pin_option *resembled;
 	/* The error for the first value that is invalid in a pin, but may be valid in another
 	 * program's list. */
 	struct err doubt;
@@ -241,12 +250,26 @@ static int read_entry(struct decoder *decoder, const struct pin_text *key)
 				 : r;
 }
 
+static void note_name(struct decoder *decoder, const struct pin_option *option)
+{
+	/* The entries of an alias of "metadata" override those that precede them. */
+	const bool adds_entries = option->key & decoder->own_names & PIN_KEY_METADATA;
+
+	decoder->options.keys->present |= option->key;
+	if (option->flags & PIN_OPTION_SHORT)
+		return;
+	if (!(option->flags & PIN_OPTION_OTHER))
+		decoder->own_names |= option->key;
+	else if (!(option->key & (PIN_KEY_CID | PIN_KEY_STATE)) && !adds_entries)
+		decoder->alias = option;
+}
+
 static int read_option(struct decoder *decoder, const struct pin_option *option,
 		       const struct pin_text *name)
 {
 	bool null = scan_peek(&decoder->scan) == SCAN_NULL;
 
-	decoder->options.keys->present |= option->key;
+	note_name(decoder, option);
 	if (option->flags & PIN_OPTION_ENTRY)
 		return read_entry(decoder, name);
 	if (null || (option->flags & PIN_OPTION_LIST))
@@ -324,6 +347,52 @@ static int read_pin(struct decoder *decoder)
 	return r;
 }
 
+/* ---- keys without an effect ---- */
+
+static void note_ineffective(struct pin_json_keys *keys, struct pin_text key, const char *meant)
+{
+	const size_t n = key.n < sizeof(keys->ineffective) ? key.n : sizeof(keys->ineffective) - 1;
+
+	if (keys->meant)
+		return;
+	snprintf(keys->ineffective, sizeof(keys->ineffective), "%.*s", (int)utf8_span(key.p, n),
+		 key.p);
+	keys->meant = meant;
+}
+
+/* A key such as "replicas" or "expire_ni" has no effect, wherever it is. */
+static void note_unknown(struct decoder *decoder, const struct pin_text *key)
+{
+	struct pin_json_keys *keys = decoder->options.keys;
+	const struct pin_option *resembled = pin_option_resembled(key->p, key->n);
+	const struct pin_heading *heading = keys->meant ? NULL : pin_heading_find(*key);
+
+	pin_option_note_unknown(keys, key->p, key->n);
+	if (resembled && (resembled->flags & PIN_OPTION_SHORT))
+		note_ineffective(keys, *key, resembled->name);
+	if (heading)
+		note_ineffective(keys, *key, heading->option);
+	if (resembled && !decoder->resembled) {
+		decoder->typo = *key;
+		decoder->resembled = resembled;
+	}
+}
+
+/* A complete pin may have the unknown keys of a newer release, but those resemble no option. */
+static void note_strays(struct decoder *decoder)
+{
+	const struct pin_option *alias = decoder->alias;
+
+	if (decoder->resembled)
+		note_ineffective(decoder->options.keys, decoder->typo, decoder->resembled->name);
+	if (alias && (alias->key & ~decoder->own_names) == 0)
+		note_ineffective(decoder->options.keys,
+				 (struct pin_text){ alias->name, strlen(alias->name) },
+				 pin_fields[__builtin_ctz(alias->key)].option.name);
+}
+
+/* ---- the object ---- */
+
 static int read_other(struct decoder *decoder, const struct pin_text *key)
 {
 	static const struct {
@@ -340,11 +409,9 @@ static int read_other(struct decoder *decoder, const struct pin_text *key)
 			decoder->key = keys[i].name;
 			return keys[i].read(decoder);
 		}
-	pin_option_note_unknown(decoder->options.keys, key->p, key->n);
+	note_unknown(decoder, key);
 	return scan_skip(&decoder->scan);
 }
-
-/* ---- the object ---- */
 
 static int read_member(struct decoder *decoder, const struct scan_token *token)
 {
@@ -379,6 +446,8 @@ static int decode(struct decoder *decoder, bool loose)
 		r = scan_finish(&decoder->scan);
 	if (r < 0)
 		return r;
+	if (keys->present == PIN_KEY_ALL)
+		note_strays(decoder);
 	is_pin = (keys->present & OF_PINS) || (!decoder->doubt.code && keys->unknown == 0);
 	if (decoder->doubt.code && (!loose || is_pin)) {
 		*decoder->scan.e = decoder->doubt;
@@ -426,6 +495,8 @@ int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t
 
 	if (r == 0)
 		r = pin_option_check_request(keys, true, e);
+	if (r == 0)
+		r = pin_option_check_effect(keys, e);
 	if (r < 0)
 		return r;
 	if (cid_defined(&pin->cid) && !cid_equal(&pin->cid, cid))

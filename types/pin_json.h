@@ -53,7 +53,8 @@ size_t pin_json_document_len(const struct pin *pin, size_t line);
  * Decodes one JSON object into @pin. The object can be a complete pin. It can also be an entry with
  * only some fields, from a list that pinfs, ipfs-cluster-service, Kubo or a pinning service has
  * printed. pin_option.h defines the keys and values.
- * - If a key repeats, the last value wins, but metadata objects are merged.
+ * - If a key repeats, the last value wins, but metadata objects are merged. A short form, such as
+ *   "expire_in", wins in any position.
  * - A key with the value null leaves its field at the default.
  * - The old form of a CID, {"cid":{"/":...}}, is accepted.
  *
@@ -89,9 +90,10 @@ int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t co
  * Works like pin_json_decode, for a document that a user wrote for the pin @cid. @line and @column
  * are the document's position in the file, for messages. The document may omit the key "cid".
  *
- * In addition to the errors of pin_json_decode, returns -EINVAL in two cases:
+ * In addition to the errors of pin_json_decode, returns -EINVAL in these cases:
  * - The key "cid" has another value than @cid.
  * - pin_option_check_request rejects the document's keys, for example because one is unknown.
+ * - A key resembles an option, but has no effect.
  */
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
 			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,

@@ -166,10 +166,10 @@ static int set_expire_in(struct pin_options *options, const char *text, size_t n
 static const struct pin_option others[] = {
 	{ "replication_min", PIN_KEY_REPLICATION_MIN, PIN_OPTION_OTHER },
 	{ "replication_max", PIN_KEY_REPLICATION_MAX, PIN_OPTION_OTHER },
-	{ "replication", FACTORS, 0, set_both },
+	{ "replication", FACTORS, PIN_OPTION_SHORT, set_both },
 	{ "replication_factor", FACTORS, PIN_OPTION_OTHER, set_both },
 	{ "everywhere", 0, 0, set_everywhere },
-	{ "expire_in", PIN_KEY_EXPIRE_AT, PIN_OPTION_OTHER, set_expire_in },
+	{ "expire_in", PIN_KEY_EXPIRE_AT, PIN_OPTION_OTHER | PIN_OPTION_SHORT, set_expire_in },
 	{ "meta", PIN_KEY_METADATA, PIN_OPTION_OTHER },
 	{ "key_values", PIN_KEY_METADATA, PIN_OPTION_OTHER },
 	{ "created", PIN_KEY_TIMESTAMP, PIN_OPTION_OTHER | PIN_OPTION_LOOSE },
@@ -189,7 +189,8 @@ static const struct pin_field *field_of(const struct pin_option *option)
 }
 
 /* The option for one metadata entry, such as "meta-owner" or "Meta Owner". */
-static const struct pin_option meta_entry = { "meta-", PIN_KEY_METADATA, PIN_OPTION_ENTRY };
+static const struct pin_option meta_entry = { "meta-", PIN_KEY_METADATA,
+					      PIN_OPTION_ENTRY | PIN_OPTION_SHORT };
 #define META_LEN strlen("meta-")
 
 /* Besides upper case, Go folds two characters onto ASCII letters: the long s and the Kelvin sign.
@@ -274,6 +275,28 @@ void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_
 	snprintf(keys->nearest, sizeof(keys->nearest), "%s", near ? near->name : "");
 }
 
+const struct pin_option *pin_option_resembled(const char *name, size_t n)
+{
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		if ((others[i].flags & PIN_OPTION_SHORT) &&
+		    spelled_distance(name, n, others[i].name) < SIZE_MAX)
+			return &others[i];
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (pin_field_is_option(field) &&
+		    spelled_distance(name, n, field->option.name) < SIZE_MAX)
+			return &field->option;
+	return NULL;
+}
+
+int pin_option_check_effect(const struct pin_json_keys *keys, struct err *e)
+{
+	if (!keys->meant)
+		return 0;
+	return err_set(e, -EINVAL,
+		       "the key \"%s\" would have no effect: write \"%s\", or remove it",
+		       keys->ineffective, keys->meant);
+}
+
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e)
 {
 	/* A pin written by a newer version has all known keys and possibly others. */
@@ -301,19 +324,42 @@ int pin_option_check_request(const struct pin_json_keys *keys, bool strict, stru
 
 /* ---- options ---- */
 
+static int set_value(struct pin_options *options, const struct pin_option *option, const char *text,
+		     size_t n, struct err *e)
+{
+	if (option->key == PIN_KEY_EXPIRE_AT && word_is((struct pin_text){ text, n }, "never")) {
+		options->pin->expire_at = PIN_TIME_UNSET;
+		options->never_expires = true;
+		return 0;
+	}
+	return option->set ? option->set(options, text, n, e)
+			   : set_field(options, field_of(option), text, n, e);
+}
+
 int pin_option_set(struct pin_options *options, const struct pin_option *option, const char *text,
 		   size_t n, struct err *e)
 {
+	const bool is_short = (option->flags & PIN_OPTION_SHORT) && !options->is_query;
+	const unsigned only_short = options->by_short_form & ~options->by_name;
 	int r;
 
-	if ((option->flags & PIN_OPTION_OTHER) &&
-	    (options->keys->given & option->key) == option->key)
+	if (!is_short && (option->flags & PIN_OPTION_OTHER) &&
+	    (options->keys->given & ~only_short & option->key) == option->key)
 		return 0;
-	r = option->set ? option->set(options, text, n, e)
-			: set_field(options, field_of(option), text, n, e);
-	if (r == 0)
-		options->keys->given |= option->key;
-	return r < 0 ? r : 0;
+	r = set_value(options, option, text, n, e);
+	if (r != 0)
+		return r < 0 ? r : 0;
+	options->keys->given |= option->key;
+	if (!is_short) {
+		options->by_name |= option->key;
+		return 0;
+	}
+	options->by_short_form |= option->key;
+	if (option->key == FACTORS)
+		options->short_factor = options->pin->replication_min;
+	else
+		options->short_expiry = options->pin->expire_at;
+	return 0;
 }
 
 void pin_option_clear(struct pin_options *options, const struct pin_option *option)
@@ -356,17 +402,24 @@ static int set_list(struct pin_options *options, const struct pin_option *option
 	return r;
 }
 
-static int set_entry(struct pin_options *options, struct pin_text key, const char *value, size_t n,
-		     struct err *e)
+/* The entry waits for pin_options_finish, so that a later key "metadata" cannot override it. */
+static int set_entry(struct pin_options *options, struct pin_text key, const char *value, size_t n)
 {
-	struct pin_text text;
-	int r;
+	struct pin_meta *labels, *label;
 
+	if (options->n_labels > PIN_LIST_MAX) /* pin_options_finish refuses so many */
+		return 0;
+	labels = pin_grow(options->pin, options->labels, options->n_labels, sizeof(*labels));
+	if (!labels)
+		return -ENOMEM;
+	options->labels = labels;
+	label = &labels[options->n_labels];
+	if (pin_copy_text(options->pin, &label->key, key.p + META_LEN, key.n - META_LEN) < 0 ||
+	    pin_copy_text(options->pin, &label->value, value, n) < 0)
+		return -ENOMEM;
+	options->n_labels++;
 	options->keys->given |= PIN_KEY_METADATA;
-	r = pin_copy_text(options->pin, &key, key.p + META_LEN, key.n - META_LEN);
-	if (r == 0)
-		r = pin_copy_text(options->pin, &text, value, n);
-	return r < 0 ? r : pin_option_add_metadata(options, &key, &text, e);
+	return 0;
 }
 
 int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
@@ -380,7 +433,7 @@ int pin_option_set_text(struct pin_options *options, const char *name, const cha
 	cid_text_trim(&key);
 	/* This includes "meta-data", which pin_option_find would match as "metadata". */
 	if (is_entry(key))
-		return set_entry(options, key, value, n, e);
+		return set_entry(options, key, value, n);
 	if (option && option->key == PIN_KEY_METADATA)
 		return err_set(e, -EINVAL, "%s: write each entry as meta-KEY", name);
 	if (!option)
@@ -394,10 +447,29 @@ int pin_option_set_text(struct pin_options *options, const char *name, const cha
 	return 0;
 }
 
+static int apply_short_forms(struct pin_options *options, struct err *e)
+{
+	const unsigned contested = options->by_short_form & options->by_name;
+	int r = 0;
+
+	if (contested & PIN_KEY_EXPIRE_AT)
+		options->pin->expire_at = options->short_expiry;
+	if ((contested & FACTORS) == FACTORS)
+		options->pin->replication_min = options->pin->replication_max =
+		    options->short_factor;
+	for (size_t i = 0; r == 0 && i < options->n_labels; i++)
+		r = pin_option_add_metadata(options, &options->labels[i].key,
+					    &options->labels[i].value, e);
+	return r;
+}
+
 int pin_options_finish(struct pin_options *options, struct err *e)
 {
 	struct pin_json_keys *keys = options->keys;
+	const int r = apply_short_forms(options, e);
 
+	if (r < 0)
+		return r;
 	keys->is_listed = options->listed;
 	if (options->listed && !keys->indirect) {
 		if ((keys->given & PIN_KEY_MODE) && *options->mode != options->listed_mode)

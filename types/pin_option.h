@@ -7,6 +7,9 @@
  * shows only some options of each pin. A "status listing" shows the status of each pin, such as
  * "pinned" or "unpinning", possibly for several peers.
  *
+ * A "short form" is an option that no stored pin has, and that stands for other keys: "expire_in",
+ * "replication" and "meta-KEY". If a pin has it beside those keys, a user has added it, so it wins.
+ *
  * One thread at a time may use a struct pin_options.
  */
 #pragma once
@@ -52,6 +55,10 @@ struct pin_json_keys {
 	char nearest[32];     /* the known key that resembles @first_unknown, or "" */
 	bool mistyped;        /* true if an unknown key looks like a typo of a known one */
 	int64_t expire_in_ns; /* the expiry if it was given as a duration, otherwise 0 */
+	/* A key of a JSON pin that has no effect, truncated to fit, and the option that its writer
+	 * seems to mean. @meant is NULL if there is no such key. */
+	char ineffective[32];
+	const char *meant;
 
 	/* True if the CID is only a part of another pin's content. `ipfs pin ls` calls such a CID
 	 * "indirect". `ipfs add` prints one for each file within a folder. */
@@ -67,13 +74,27 @@ struct pin_json_keys {
 	unsigned peers_gone, peers_pinned;
 };
 
-/* The destination of parsed options. The caller sets @pin, @mode and @keys, and zeroes the rest. */
+/* The destination of parsed options. The caller sets the fields up to @is_query, and zeroes the
+ * rest. */
 struct pin_options {
 	struct pin *pin; /* receives the values, and owns their memory */
 	enum pin_mode *mode;
 	struct pin_json_keys *keys;
+	/* The options are those of a URL, in which short forms do not win: as in IPFS Cluster,
+	 * "expire-at" overrides "expire-in". */
+	bool is_query;
+
+	/* read-only for callers */
+	bool never_expires; /* the expiry was given as the word "never" */
 
 	/* private */
+	/* The PIN_KEY_* bits of the fields that short forms have set, and that other keys have. */
+	unsigned by_short_form, by_name;
+	/* The values of the short forms, which pin_options_finish applies. */
+	int64_t short_expiry;
+	int32_t short_factor;
+	struct pin_meta *labels;
+	size_t n_labels;
 	/* True if the key "type" held a mode such as "recursive" instead of a pin type, as in the
 	 * output of `ipfs pin ls`. */
 	bool listed;
@@ -94,6 +115,7 @@ enum {
 	 * option of the existing pin, but only for the better. For example, the expiry can become
 	 * later, but not earlier. See cluster/pins/added.h. */
 	PIN_OPTION_IMPROVES = 16,
+	PIN_OPTION_SHORT = 32, /* the name is a short form */
 };
 
 /* A name by which users can set a field of a pin. */
@@ -111,6 +133,13 @@ const struct pin_option *pin_option_find(const char *name, size_t n);
 
 /* Records in @keys that the input has the unknown key @name, and whether it looks like a typo. */
 void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_t n);
+
+/* Returns the option of which the unknown key @name looks like a typo, or NULL. The CID and the
+ * fields that the cluster decides are no options. */
+const struct pin_option *pin_option_resembled(const char *name, size_t n);
+
+/* Returns 0, or -EINVAL if @keys records a key that seems to mean an option, but has no effect. */
+int pin_option_check_effect(const struct pin_json_keys *keys, struct err *e);
 
 /*
  * Checks the unknown keys that @keys records. The first matching case decides the result:
@@ -163,9 +192,16 @@ void pin_option_clear(struct pin_options *options, const struct pin_option *opti
 int pin_option_add_metadata(struct pin_options *options, const struct pin_text *key,
 			    const struct pin_text *value, struct err *e);
 
-/* Completes the pin after its last option: sorts the metadata, and takes the mode from the key
- * "type" if that was "recursive" or "direct", as Kubo writes it. Returns 0, -ENOMEM, or -EINVAL if
- * "type" and "mode" contradict each other. */
+/*
+ * Completes the pin after its last option:
+ * - Applies each short form again if the input also has all keys that it stands for. So a single
+ *   factor after "replication" still counts.
+ * - Sorts the metadata.
+ * - Takes the mode from the key "type" if that was "recursive" or "direct", as Kubo writes it.
+ *
+ * Returns 0, -ENOMEM, -EFBIG for too many metadata entries, or -EINVAL if "type" and "mode"
+ * contradict each other.
+ */
 int pin_options_finish(struct pin_options *options, struct err *e);
 
 /* Copies the options selected by @keys (PIN_KEY_* bits) from the pin @from to @pin, except for the

@@ -75,6 +75,10 @@ enum pin_entry {
 #define PIN_FOLDER_BYTES 256
 
 struct pin_reader {
+	/* The caller sets this for a batch, which refuses what seems to be meant as an option but
+	 * would have no effect. An import accepts that, because a restore must not fail for it. */
+	bool is_batch;
+
 	/* read-only for callers */
 	struct import_options options;
 	uint64_t objects;      /* number of entries passed to the callback */

@@ -304,6 +304,9 @@ static int take_entry(struct pin_reader *reader, const char *text, size_t n,
 	if (ret < 0)
 		return ret;
 	ret = pin_option_check_unknown(keys, false, &why);
+	/* The list of a pinning service may have such keys for other purposes. */
+	if (ret == 0 && reader->is_batch && !keys->is_status)
+		ret = pin_option_check_effect(keys, &why);
 	if (ret == 0 && key_cid && !cid_defined(&reader->pin.cid))
 		cid_copy(&reader->pin.cid, key_cid);
 	if (ret == 0 && !cid_defined(&reader->pin.cid))

@@ -29,6 +29,7 @@ static void init(struct batch *batch, const char *folder)
 	*batch = (struct batch){ .text.folder = folder };
 	pin_init(&batch->defaults.pin);
 	pin_reader_init(&batch->reader, "batch");
+	batch->reader.is_batch = true;
 	cid_set_init(&batch->seen);
 }
 

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "cluster/import/batch.h"
+#include "util/clock.h"
+#include "util/container.h"
 
 #define A "bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy"
 #define B "QmYwAPJzv5CZsnA625s3Xf2nemtYgPpHdWEz79ojWKPbdG"
@@ -461,6 +463,123 @@ TEST(only_a_direct_pin_of_a_listing_leaves_a_recursive_pin_alone)
 
 		assert_int_equal(line(cases[i].text, &item, NULL), 1);
 		assert_int_equal(item.keeps_recursive, cases[i].keeps);
+		pin_deinit(&item.pin);
+	}
+}
+
+/* ---- options ---- */
+
+#define YEAR_2100 "\"2100-01-01T00:00:00Z\""
+/* All keys of a stored pin. */
+#define COMPLETE                                                                                   \
+	"\"replication_factor_min\":1,\"replication_factor_max\":3,\"name\":\"n\","                \
+	"\"mode\":\"recursive\",\"shard_size\":0,\"user_allocations\":null,"                       \
+	"\"expire_at\":" YEAR_2100 ",\"metadata\":{\"a\":\"1\"},\"pin_update\":null,"              \
+	"\"origins\":[],\"cid\":\"" A "\",\"type\":\"pin\",\"allocations\":[],\"max_depth\":-1,"   \
+	"\"reference\":null,\"timestamp\":\"2020-01-01T00:00:00Z\""
+
+static void read_accepted(const char *text, struct cluster_item *item)
+{
+	struct err e = { 0 };
+
+	if (line(text, item, &e) != 1)
+		fail_msg("%s: %s", text, e.msg);
+}
+
+static void assert_refused(const char *text, const char *reason)
+{
+	struct cluster_item item;
+	struct err e = { 0 };
+
+	if (line(text, &item, &e) != -EINVAL)
+		fail_msg("%s was accepted", text);
+	if (!strstr(e.msg, reason))
+		fail_msg("%s: %s", text, e.msg);
+}
+
+TEST(short_forms_override_their_keys_in_any_position)
+{
+#define SHORT "\"expire_in\":\"1d\",\"replication\":2,\"meta-a\":\"2\""
+	static const char *const texts[] = {
+		"{" SHORT "," COMPLETE "}",
+		"{" COMPLETE "," SHORT "}",
+		"+" A " {" SHORT "," COMPLETE "}",
+		"{\"cid\":\"" A "\"," SHORT ",\"metadata\":null,\"expire_at\":\"never\"}",
+		"expire_in,replication,meta-a,cid,expire_at,replication_factor_min,"
+		"replication_factor_max\n1d,2,2," A "," YEAR_2100 ",1,3",
+		"cid,replication_factor_min,replication,replication_factor_max,expire_at,expire_in,"
+		"meta-a\n" A ",1,2,3," YEAR_2100 ",1d,2",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+		const int64_t before = clock_now_s();
+		struct cluster_item item;
+
+		read_accepted(texts[i], &item);
+		assert_in_range(item.pin.expire_at, before + 86399, clock_now_s() + 86400);
+		assert_int_equal(item.pin.replication_min, 2);
+		assert_int_equal(item.pin.replication_max, 2);
+		assert_int_equal(item.pin.n_metadata, 1);
+		assert_memory_equal(item.pin.metadata[0].value.p, "2", 1);
+		pin_deinit(&item.pin);
+	}
+}
+
+TEST(a_single_factor_after_replication_still_counts)
+{
+	static const char *const texts[] = {
+		"+" A " {\"replication\":1,\"replication_factor_max\":2}",
+		"+" A " {\"replication\":1,\"replication_max\":2}",
+		"cid,replication,replication_factor_max\n" A ",1,2",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+		struct cluster_item item;
+
+		read_accepted(texts[i], &item);
+		assert_int_equal(item.pin.replication_min, 1);
+		assert_int_equal(item.pin.replication_max, 2);
+		pin_deinit(&item.pin);
+	}
+}
+
+TEST(an_expiry_may_be_never)
+{
+	struct cluster_item item;
+
+	read_accepted("{\"expire_in\":\"Never\"," COMPLETE "}", &item);
+	assert_int_equal(item.pin.expire_at, PIN_TIME_UNSET);
+	pin_deinit(&item.pin);
+	assert_refused("+" A " {\"timestamp\":\"never\"}", "timestamp");
+}
+
+TEST(a_key_that_resembles_an_option_is_refused)
+{
+	assert_refused("{\"cid\":\"" A "\",\"replicas\":2}", "write \"replication\"");
+	assert_refused("{\"cid\":\"" A "\",\"expires_in\":\"1d\"}", "write \"expire_in\"");
+	assert_refused("{\"cid\":\"" A "\",\"exprie_in\":\"1d\"}", "write \"expire_in\"");
+	assert_refused("[{\"cid\":\"" A "\",\"ttl\":5}]", "the key \"ttl\" would have no effect");
+	assert_refused("{" COMPLETE ",\"other\":1,\"nmae\":\"x\"}", "write \"name\"");
+	assert_refused("{" COMPLETE ",\"orgins\":[]}", "write \"origins\"");
+	assert_refused("{" COMPLETE ",\"title\":\"x\"}", "write \"name\"");
+	assert_refused("{\"meta\":{\"a\":\"2\"}," COMPLETE "}", "write \"metadata\"");
+	assert_refused("+" A " {" COMPLETE ",\"replication_factor\":2}", "no effect");
+}
+
+TEST(other_unknown_keys_of_complete_pins_and_of_services_are_accepted)
+{
+	static const char *const texts[] = {
+		"{" COMPLETE ",\"priority\":1,\"created\":\"today\"}",
+		"{" COMPLETE ",\"meta\":{\"b\":\"2\"}}",
+		"{\"cid\":\"" A "\",\"origin\":\"web\"}",
+		"{\"cid\":\"" A "\",\"name\":\"x\",\"title\":\"y\"}",
+		"{\"status\":\"pinned\",\"pin\":{\"cid\":\"" A "\"},\"replicas\":2}",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+		struct cluster_item item;
+
+		read_accepted(texts[i], &item);
 		pin_deinit(&item.pin);
 	}
 }
