@@ -9,15 +9,25 @@
 #include "types/pin_field.h"
 #include "types/pin_heading.h"
 #include "types/status.h"
+#include "types/versions/version_info.h"
 #include "util/container.h"
 #include "util/utf8.h"
 
+/* Where a JSON object is. */
+enum source {
+	DOCUMENT,
+	LIST, /* an entry of a list, which may come from another program */
+	EDIT, /* see pin_json_decode_edit */
+};
+
 struct decoder {
+	enum source source;
 	struct scan scan;
 	struct pin_options options;
 	const char *key;    /* the current key, for messages */
 	bool nested;        /* in the object "pin" of an entry */
 	unsigned own_names; /* the PIN_KEY_* bits of the keys that had the name of their field */
+	unsigned nulls;     /* the PIN_KEY_* bits of the keys that were null */
 	/* The last alias of an option, such as "title", over which the option's own name wins. */
 	const struct pin_option *alias;
 	/* The first unknown key that looks like a typo of the option @resembled. */
@@ -146,9 +156,14 @@ static int read_one(struct decoder *decoder, const struct pin_option *option)
 		    ? read_link(decoder, &text)
 		    : read_text(decoder, &text);
 
-	/* An empty text leaves the option unset, like an empty cell of a table. */
-	if (r < 0 || (text.n == 0 && !(option->key & (PIN_KEY_NAME | PIN_KEY_CID))))
+	if (r < 0)
 		return r;
+	/* An empty text leaves the option unset, like an empty cell of a table. In an edit, it
+	 * probably comes from an unset variable of a shell. */
+	if (text.n == 0 && !(option->key & (PIN_KEY_NAME | PIN_KEY_CID)))
+		return decoder->source == EDIT
+			   ? fail_value(decoder, at, "the value is empty: write one, or null")
+			   : 0;
 	r = pin_option_set(&decoder->options, option, text.p, text.n, &why);
 	if (r == -ENOMEM)
 		return err_set(decoder->scan.e, r, "out of memory");
@@ -175,6 +190,17 @@ static int read_list(struct decoder *decoder, const struct pin_option *option)
 	return r;
 }
 
+/* Reads the value of a metadata entry. null removes the entry in an edit, and is otherwise empty.
+ */
+static int read_label(struct decoder *decoder, struct pin_text *ret)
+{
+	if (scan_peek(&decoder->scan) != SCAN_NULL)
+		return read_text(decoder, ret);
+	if (decoder->source == EDIT)
+		*ret = (struct pin_text){ PIN_REMOVED_VALUE, strlen(PIN_REMOVED_VALUE) };
+	return scan_null(&decoder->scan);
+}
+
 static int read_pair(struct decoder *decoder, const struct scan_token *token)
 {
 	struct pin_text key = { 0 }, value = { 0 };
@@ -182,8 +208,7 @@ static int read_pair(struct decoder *decoder, const struct scan_token *token)
 	int r = keep(decoder, token, &key);
 
 	if (r == 0)
-		r = scan_peek(&decoder->scan) == SCAN_NULL ? scan_null(&decoder->scan)
-							   : read_text(decoder, &value);
+		r = read_label(decoder, &value);
 	if (r < 0)
 		return r;
 	r = pin_option_add_metadata(&decoder->options, &key, &value, &why);
@@ -226,14 +251,14 @@ static int read_metadata(struct decoder *decoder)
 {
 	if (scan_peek(&decoder->scan) != SCAN_OBJECT)
 		return fail_value(decoder, decoder->scan.at, "not an object");
-	if (has_key_values(decoder))
+	if (decoder->source != EDIT && has_key_values(decoder))
 		return read_object(decoder, read_name_or_values);
 	decoder->options.keys->given |= PIN_KEY_METADATA;
 	return read_object(decoder, read_pair);
 }
 
-/* Reads a metadata entry such as "meta-owner": "me". Skips null, objects and arrays, which other
- * programs put under such keys. */
+/* Reads a metadata entry such as "meta-owner": "me". Outside an edit, skips null, objects and
+ * arrays, which other programs put under such keys. */
 static int read_entry(struct decoder *decoder, const struct pin_text *key)
 {
 	enum scan_kind kind = scan_peek(&decoder->scan);
@@ -241,9 +266,10 @@ static int read_entry(struct decoder *decoder, const struct pin_text *key)
 	struct err why = { 0 };
 	int r;
 
-	if (kind == SCAN_NULL || kind == SCAN_OBJECT || kind == SCAN_ARRAY)
+	if (decoder->source != EDIT &&
+	    (kind == SCAN_NULL || kind == SCAN_OBJECT || kind == SCAN_ARRAY))
 		return scan_skip(&decoder->scan);
-	r = read_text(decoder, &value);
+	r = read_label(decoder, &value);
 	if (r == 0)
 		r = pin_option_set_text(&decoder->options, key->p, value.p, value.n, &why);
 	return r < 0 && why.code ? scan_fail(&decoder->scan, r, decoder->scan.at, "%s", why.msg)
@@ -264,14 +290,33 @@ static void note_name(struct decoder *decoder, const struct pin_option *option)
 		decoder->alias = option;
 }
 
+/* Returns what to write in place of @option in an edit, or NULL if an edit can change it. */
+static const char *edit_substitute(const struct pin_option *option)
+{
+	if (option->key == PIN_KEY_ALLOCATIONS)
+		return "write \"user_allocations\" to choose the peers";
+	if (option->key == PIN_KEY_MAX_DEPTH)
+		return "write \"mode\"";
+	if (option->key == 0) /* "everywhere" */
+		return "write \"replication\"";
+	if (option->key & (PIN_KEY_STATE | PIN_KEY_PIN_UPDATE))
+		return "remove the key, or replace the whole pin with +CID {options}";
+	return NULL;
+}
+
 static int read_option(struct decoder *decoder, const struct pin_option *option,
 		       const struct pin_text *name)
 {
 	bool null = scan_peek(&decoder->scan) == SCAN_NULL;
 
+	if (decoder->source == EDIT && edit_substitute(option))
+		return scan_fail(&decoder->scan, -EINVAL, decoder->scan.at,
+				 "an edit cannot change \"%s\": %s", option->name,
+				 edit_substitute(option));
 	note_name(decoder, option);
 	if (option->flags & PIN_OPTION_ENTRY)
 		return read_entry(decoder, name);
+	decoder->nulls |= null ? option->key : 0;
 	if (null || (option->flags & PIN_OPTION_LIST))
 		pin_option_clear(&decoder->options, option);
 	if (null)
@@ -378,7 +423,8 @@ static void note_unknown(struct decoder *decoder, const struct pin_text *key)
 	}
 }
 
-/* A complete pin may have the unknown keys of a newer release, but those resemble no option. */
+/* Notes a typo or an overridden alias. Other programs' lists can have such keys, but edits and
+ * complete pins cannot: the keys that a newer release adds resemble no option. */
 static void note_strays(struct decoder *decoder)
 {
 	const struct pin_option *alias = decoder->alias;
@@ -426,9 +472,7 @@ static int read_member(struct decoder *decoder, const struct scan_token *token)
 	return option ? read_option(decoder, option, &key) : read_other(decoder, &key);
 }
 
-/* Decodes a pin object. @loose is set for an entry of a list, which may come from another
- * program. */
-static int decode(struct decoder *decoder, bool loose)
+static int decode(struct decoder *decoder)
 {
 	struct pin_json_keys *keys = decoder->options.keys;
 	struct err why = { 0 };
@@ -446,10 +490,16 @@ static int decode(struct decoder *decoder, bool loose)
 		r = scan_finish(&decoder->scan);
 	if (r < 0)
 		return r;
-	if (keys->present == PIN_KEY_ALL)
+	if (decoder->source == EDIT) {
+		keys->is_edit = true;
+		keys->given |= decoder->nulls;
+		keys->labels =
+		    decoder->nulls & PIN_KEY_METADATA ? PIN_LABELS_CLEAR : PIN_LABELS_MERGE;
+	}
+	if (keys->is_edit || keys->present == PIN_KEY_ALL)
 		note_strays(decoder);
 	is_pin = (keys->present & OF_PINS) || (!decoder->doubt.code && keys->unknown == 0);
-	if (decoder->doubt.code && (!loose || is_pin)) {
+	if (decoder->doubt.code && (decoder->source != LIST || is_pin)) {
 		*decoder->scan.e = decoder->doubt;
 		return decoder->doubt.code;
 	}
@@ -460,16 +510,17 @@ static int decode(struct decoder *decoder, bool loose)
 	return 0;
 }
 
-static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column, bool loose,
+static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column, enum source source,
 		     struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 		     struct err *e)
 {
 	struct err why = { 0 };
 	struct decoder decoder = {
+		.source = source,
 		.scan = { .text = text, .n = n, .line = line, .column = column, .e = &why },
 		.options = { .pin = pin, .mode = mode, .keys = keys },
 	};
-	int r = decode(&decoder, loose);
+	int r = decode(&decoder);
 
 	return r < 0 ? err_copy(e, r, &why) : 0;
 }
@@ -477,24 +528,22 @@ static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column,
 int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e)
 {
-	return decode_at(text, n, 1, 1, false, pin, mode, keys, e);
+	return decode_at(text, n, 1, 1, DOCUMENT, pin, mode, keys, e);
 }
 
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 			  struct err *e)
 {
-	return decode_at(text, n, line, column, true, pin, mode, keys, e);
+	return decode_at(text, n, line, column, LIST, pin, mode, keys, e);
 }
 
-int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
-			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
-			     struct pin_json_keys *keys, struct err *e)
+/* Checks the options that a user has written for the pin @cid, and gives @pin that CID. */
+static int accept_options(const struct cid *cid, struct pin *pin, const struct pin_json_keys *keys,
+			  struct err *e)
 {
-	int r = decode_at(text, n, line, column, false, pin, mode, keys, e);
+	int r = pin_option_check_request(keys, true, e);
 
-	if (r == 0)
-		r = pin_option_check_request(keys, true, e);
 	if (r == 0)
 		r = pin_option_check_effect(keys, e);
 	if (r < 0)
@@ -504,4 +553,30 @@ int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t
 			       "the document has another cid than its file name or line");
 	cid_copy(&pin->cid, cid);
 	return 0;
+}
+
+int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
+			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
+			     struct pin_json_keys *keys, struct err *e)
+{
+	const int r = decode_at(text, n, line, column, DOCUMENT, pin, mode, keys, e);
+
+	return r < 0 ? r : accept_options(cid, pin, keys, e);
+}
+
+int pin_json_decode_edit(const char *text, size_t n, uint64_t line, uint64_t column,
+			 const struct cid *cid, struct pin *pin, enum pin_mode *mode,
+			 struct pin_json_keys *keys, struct err *e)
+{
+	const int r = decode_at(text, n, line, column, EDIT, pin, mode, keys, e);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < pin->n_metadata; i++)
+		if (version_is_reserved_key(&pin->metadata[i].key))
+			return err_set(
+			    e, -EINVAL,
+			    "an edit cannot change the metadata \"pinfs.*\", which belongs "
+			    "to files/: write only the labels that are to change");
+	return accept_options(cid, pin, keys, e);
 }

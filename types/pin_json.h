@@ -100,6 +100,18 @@ int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t
 			     struct pin_json_keys *keys, struct err *e);
 
 /*
+ * Works like pin_json_decode_document, for a JSON Merge Patch (RFC 7396) of the options of a pin.
+ * An option that is null counts as given, with its default. A metadata entry that is null gets the
+ * value PIN_REMOVED_VALUE.
+ *
+ * Also returns -EINVAL for what an edit would not do: an empty value, a key that the cluster
+ * decides, "pin_update", and the metadata of files/.
+ */
+int pin_json_decode_edit(const char *text, size_t n, uint64_t line, uint64_t column,
+			 const struct cid *cid, struct pin *pin, enum pin_mode *mode,
+			 struct pin_json_keys *keys, struct err *e);
+
+/*
  * A fast alternative to pin_json_decode, for a line that is exactly as pin_json_line writes it.
  * Returns true if it has decoded the line. Returns false for any other text; the caller then falls
  * back to pin_json_decode. Strings without escapes point into @text, and all other data is in the

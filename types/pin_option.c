@@ -306,7 +306,12 @@ int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, stru
 	if (keys->nearest[0])
 		return err_set(e, -EINVAL, "unknown key \"%s\": did you mean \"%s\"?",
 			       keys->first_unknown, keys->nearest);
-	return err_set(e, -EINVAL, "unknown key \"%s\"", keys->first_unknown);
+	if (keys->meant)
+		return err_set(e, -EINVAL, "unknown key \"%s\": did you mean \"%s\"?",
+			       keys->ineffective, keys->meant);
+	return err_set(e, -EINVAL, "unknown key \"%s\"%s", keys->first_unknown,
+		       keys->is_edit ? ": for a label, write {\"metadata\":{\"KEY\":\"VALUE\"}}"
+				     : "");
 }
 
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e)

@@ -44,6 +44,17 @@ enum {
 			PIN_KEY_TIMESTAMP,
 };
 
+/* The value of a metadata entry that an edit removes. It is not UTF-8, so no input can contain it,
+ * and pin_json_check refuses to store a pin with it. */
+#define PIN_REMOVED_VALUE "\xff"
+
+/* What the metadata of an input does to that of an existing pin, if the input has any. */
+enum pin_labels {
+	PIN_LABELS_REPLACE, /* It replaces all entries. */
+	PIN_LABELS_MERGE,   /* It changes single entries, and keeps the others. */
+	PIN_LABELS_CLEAR,   /* It replaces all entries except for those that files/ has written. */
+};
+
 /* Records which keys a parser has found in the input for one pin, and what kind of input it was. */
 struct pin_json_keys {
 	unsigned given;   /* the PIN_KEY_* bits of the keys that had a value */
@@ -59,6 +70,10 @@ struct pin_json_keys {
 	 * seems to mean. @meant is NULL if there is no such key. */
 	char ineffective[32];
 	const char *meant;
+
+	/* True for the options of a line "CID {options}". @given then includes the null keys. */
+	bool is_edit;
+	enum pin_labels labels;
 
 	/* True if the CID is only a part of another pin's content. `ipfs pin ls` calls such a CID
 	 * "indirect". `ipfs add` prints one for each file within a folder. */

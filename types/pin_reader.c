@@ -60,6 +60,7 @@ static size_t scan_line(struct pin_reader *reader, const char *text, size_t n, b
 			reader->at.in_string = !reader->at.in_string;
 			reader->at_cell = true; /* a second mark stands for one in the cell */
 		} else if (!reader->at.in_string) {
+			reader->marked |= byte == '{';
 			reader->at_cell = reader->separator
 					      ? byte == reader->separator
 					      : !reader->marked && strchr(PIN_SEPARATORS, byte);

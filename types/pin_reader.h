@@ -55,6 +55,7 @@ enum pin_entry {
 	PIN_ENTRY_WHOLE,  /* a complete pin as JSON; missing options get their defaults */
 	PIN_ENTRY_PART,   /* a CID with some options; an existing pin keeps its other options */
 	PIN_ENTRY_REMOVE, /* a line "-CID", which unpins the CID */
+	PIN_ENTRY_EDIT,   /* a line "CID {options}", which changes only those options of a pin */
 	/* a line "?CID {options}", which is like PIN_ENTRY_WHOLE, but skips a pinned CID */
 	PIN_ENTRY_MISSING,
 };
@@ -112,6 +113,7 @@ struct pin_reader {
 	 * "-CID", which unpins the CID. So the callback may want to refuse the entry.
 	 */
 	bool dashed;
+	bool if_pinned; /* "=" precedes the CID: the line is to be skipped if that is not pinned */
 	bool is_listed; /* the entry comes from a listing, and is not a complete pin */
 	/* The length of the entry's line with its newline, if the line is exactly as pin_json_line
 	 * writes it; otherwise 0. */
@@ -126,8 +128,8 @@ struct pin_reader {
 	 * removed to make room. */
 	bool taken;
 	bool is_line; /* @partial is a line of text, not a JSON value */
-	/* True if the first character of the line in @partial shows that the line does not begin a
-	 * table: + or ? (pin), - (unpin), # (comment) or [ (Markdown link). */
+	/* True if the line in @partial does not begin a table, because it has options in braces, or
+	 * begins with + or ? (pin), - (unpin), # (comment) or [ (Markdown link). */
 	bool marked;
 	bool at_cell;         /* the next character of the line begins a cell */
 	struct json_place at; /* tracks the open brackets and quotes in @partial */

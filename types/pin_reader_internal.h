@@ -111,6 +111,9 @@ bool reader_top_folder(const struct pin_reader *reader, char ret[PIN_FOLDER_BYTE
  * batch. Returns 1 if it is, 0 if it is a line of a list or a table, or -errno. */
 int reader_change(struct pin_reader *reader, struct pin_text text, struct err *e);
 
+/* Returns whether a word of @text may be a CID, perhaps with an error. */
+bool reader_is_like_cid(struct pin_text text);
+
 /* Users may write a CID as a URL. If the URL @link has the query parameter "filename" and the
  * current entry is unnamed, gives the entry that name. Does not set PIN_KEY_NAME in
  * @reader->keys.given, so an existing pin of the same CID is not renamed. Returns 0 or -ENOMEM. */

@@ -13,7 +13,6 @@
 #include "util/container.h"
 #include "util/spelling.h"
 
-#define CID_LIKE 40 /* bytes of a word that may be a CID with an error */
 #define NOT_PINNED "a comment or a removed CID: remove this line, or write -CID to unpin"
 
 struct cell {
@@ -52,17 +51,6 @@ static bool is_status(const struct pin_text *text)
 {
 	return equals(text, "queued") || equals(text, "pinning") || equals(text, "pinned") ||
 	       equals(text, "failed");
-}
-
-/* Whether a word may be a CID, perhaps with an error. */
-static bool is_like_cid(struct pin_text text)
-{
-	size_t word = 0;
-
-	for (size_t i = 0; i < text.n && word < CID_LIKE; i++)
-		word = strchr(" " PIN_SEPARATORS, text.p[i]) ? 0 : word + 1;
-	return word == CID_LIKE || text_begins(&text, "Qm") || text_begins(&text, "baf") ||
-	       memmem(text.p, text.n, "ipns", 4);
 }
 
 /* Whether the text is a CID or a link alone, and no comment. */
@@ -123,7 +111,7 @@ static bool is_heading(const struct pin_reader *reader, const struct cell *cells
 	for (int i = 0; i < n; i++) {
 		const struct pin_option *option = pin_option_find(cells[i].text.p, cells[i].text.n);
 
-		if (is_like_cid(cells[i].text))
+		if (reader_is_like_cid(cells[i].text))
 			return false;
 		names |= option && (reader->n_columns == 0 || option->key == PIN_KEY_CID);
 	}
@@ -279,6 +267,7 @@ static int name_by_cells(struct pin_reader *reader, const struct cell *cells, in
 static int read_cells(struct pin_reader *reader, struct pin_options *options,
 		      const struct cell *cells, int n, struct err *e)
 {
+	options->keys->labels = PIN_LABELS_MERGE;
 	for (int i = 0; i < n; i++) {
 		const struct pin_text *text = &cells[i].text;
 		const char *column = (size_t)i < reader->n_columns ? reader->columns[i] : "";
@@ -396,7 +385,7 @@ static bool take_mode(struct pin_options *options, struct pin_text *rest)
 static int skip_title(struct pin_reader *reader, struct pin_text text, const char *why,
 		      struct err *e)
 {
-	if (reader->objects > 0 || is_like_cid(text))
+	if (reader->objects > 0 || reader_is_like_cid(text))
 		return err_set(e, -EINVAL, "%s. " PIN_WAY_OUT, why);
 	if (!reader->unclear)
 		reader->title = reader->start;
@@ -525,8 +514,7 @@ int reader_line(struct pin_reader *reader, const char *text, size_t n, struct er
 				      e);
 	if (ret == 0 && !reader->separator && memchr(text, '\n', n)) /* which is no table */
 		return err_set(e, -EINVAL, "a quotation mark in this line is not closed");
-	if (ret < 0 || !cid_defined(&reader->pin.cid) || reader->entry == PIN_ENTRY_WHOLE ||
-	    reader->entry == PIN_ENTRY_MISSING)
-		return ret; /* all options of "+CID {options}" were in the document */
+	if (ret < 0 || !cid_defined(&reader->pin.cid) || reader->entry != PIN_ENTRY_PART)
+		return ret; /* the other entries have no options, or all of them in JSON */
 	return pin_options_finish(&options, e);
 }

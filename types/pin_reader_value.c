@@ -128,6 +128,7 @@ static int hand_out(struct pin_reader *reader, pin_reader_fn fn, void *arg, stru
 	reader->defaulted += reader->entry != PIN_ENTRY_REMOVE &&
 			     fill_defaults(&reader->pin, reader->keys.given, reader->mode);
 	ret = fn ? fn(arg, &reader->pin, e) : 0;
+	reader->if_pinned = false;
 	return ret < 0 ? ret : 0;
 }
 

@@ -58,6 +58,7 @@ struct cluster_item {
 	/* An unpin, or an edit of an existing pin (@replaces), normally fails if the CID is not
 	 * pinned. With this flag, the item is skipped instead. */
 	bool if_pinned;
+	uint64_t line; /* The item's line in a batch, for messages; 0 if it is from no batch. */
 	/* @reverts says that the item undoes an earlier change of the pin. The peer skips the item
 	 * if the pin has changed again since then, so that the undo does not overwrite the later
 	 * change. To detect this, the peer compares the stored pin with @left. The caller sets
@@ -96,7 +97,8 @@ struct cluster_item {
 
 	/* ---- options of a pin ---- */
 
-	/* The item edits an existing pin, and fails with -ESTALE if that pin is gone. */
+	/* The item edits an existing pin, and fails with -ESTALE if that pin is gone, or with
+	 * -ENOENT if it is a line "CID {options}" (@keys.is_edit). */
 	bool replaces;
 	/* Act like touch(1): create the pin with default options. An existing pin stays unchanged,
 	 * and is only retried on the peers on which it has failed. With @partial, the mode

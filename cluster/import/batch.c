@@ -91,21 +91,34 @@ size_t batch_changes(const struct batch *batch)
 
 /* ---- entries ---- */
 
+/* Appends bytes to @out that are equal for entries that make the same change. */
+static int encode_entry(const struct pin_reader *reader, const struct pin *pin, struct buf *out)
+{
+	struct pin same = *pin;
+	int r;
+
+	/* Equal durations are equal, whenever they were read. */
+	if (reader->keys.expire_in_ns)
+		same.expire_at = reader->keys.expire_in_ns / NS_PER_S;
+	/* Links to a CID may differ in the file name. */
+	if (!(reader->keys.given & PIN_KEY_NAME))
+		same.name.n = 0;
+	r = pin_pb_encode(&same, out);
+	if (r < 0 || reader->entry != PIN_ENTRY_EDIT)
+		return r;
+	/* The protobuf lacks the options that an edit resets, and the peers that it names. */
+	r = buf_printf(out, "%u %d", reader->keys.given | PIN_KEY_CID, (int)reader->keys.labels);
+	for (size_t i = 0; r == 0 && i < pin->n_user_allocations; i++)
+		r = buf_append(out, pin->user_allocations[i].bytes, pin->user_allocations[i].len);
+	return r;
+}
+
 /* Returns 0 for a new change, 1 for a repeated one, or -EINVAL if it contradicts an earlier one. */
 static int compare_with_earlier(struct batch *batch, const struct pin *pin, struct err *e)
 {
 	struct buf value = BUF_INIT(0);
 	uint64_t note = batch->reader.start.line << 32, before;
-	struct pin same = *pin;
-	int r;
-
-	/* Equal durations are equal, whenever they were read. */
-	if (batch->reader.keys.expire_in_ns)
-		same.expire_at = batch->reader.keys.expire_in_ns / NS_PER_S;
-	/* Links to a CID may differ in the file name. */
-	if (!(batch->reader.keys.given & PIN_KEY_NAME))
-		same.name.n = 0;
-	r = pin_pb_encode(&same, &value);
+	int r = encode_entry(&batch->reader, pin, &value);
 
 	note |= (uint32_t)hash_keyed(batch->reader.entry, value.data, value.len);
 	buf_deinit(&value);
@@ -114,10 +127,11 @@ static int compare_with_earlier(struct batch *batch, const struct pin *pin, stru
 		r = cid_set_note(&batch->seen, &pin->cid, &before);
 	if (r <= 0 || (uint32_t)before == (uint32_t)note)
 		return r;
-	return err_set(e, -EINVAL,
-		       "line %llu changes %s in another way than line %llu: remove one of them",
-		       (unsigned long long)(note >> 32), cid_text(&pin->cid).s,
-		       (unsigned long long)(before >> 32));
+	return err_set(
+	    e, -EINVAL, "line %llu changes %s in another way than line %llu: remove one of them%s",
+	    (unsigned long long)(note >> 32), cid_text(&pin->cid).s,
+	    (unsigned long long)(before >> 32),
+	    batch->reader.entry == PIN_ENTRY_EDIT ? ", or write all options in one line" : "");
 }
 
 static void add_defaults(const struct cluster_item *defaults, struct cluster_item *item,
@@ -157,14 +171,18 @@ static bool is_as_stored(const struct pin_reader *reader, const struct pin *pin)
 
 static int keep_item(struct batch *batch, const struct pin *pin)
 {
-	/* On the page, an object is an edit: it changes only the options that it has. */
-	bool part = batch->reader.entry == PIN_ENTRY_PART ||
+	const bool is_edit = batch->reader.entry == PIN_ENTRY_EDIT;
+	/* On the page, an object changes only the options that it has. */
+	bool part = is_edit || batch->reader.entry == PIN_ENTRY_PART ||
 		    (batch->from_page && !batch->reader.is_listed &&
 		     batch->reader.keys.present != PIN_KEY_ALL);
 	struct cluster_item item = { .unpin = batch->reader.entry == PIN_ENTRY_REMOVE,
-				     .if_pinned = batch->from_page,
-				     .adds = batch->defaults.adds,
-				     .replaces = batch->defaults.replaces,
+				     .if_pinned = batch->reader.if_pinned ||
+						  batch->defaults.replaces ||
+						  (batch->from_page && !is_edit),
+				     .line = batch->reader.start.line,
+				     .adds = batch->defaults.adds && !is_edit,
+				     .replaces = batch->defaults.replaces || is_edit,
 				     .partial = part,
 				     .keeps_recursive = is_listed_as_direct(batch),
 				     .keeps_expiry = part,
@@ -175,7 +193,7 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 
 	if (part) { /* the cluster decides the keys that describe its state */
 		item.keys.given &= ~(unsigned)PIN_KEY_STATE;
-		if (pin->name.n == 0 && batch->reader.is_listed)
+		if (pin->name.n == 0 && batch->reader.is_listed && !is_edit)
 			item.keys.given &= ~(unsigned)PIN_KEY_NAME;
 		whole.timestamp = PIN_TIME_UNSET;
 		/* The pin's allocations are peers of another cluster. */
@@ -187,7 +205,8 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 	item.as_it_was = item.reverts && is_as_stored(&batch->reader, pin);
 	if (!item.unpin)
 		add_defaults(&batch->defaults, &item, &whole);
-	item.touch = part && !(item.keys.given & ~(unsigned)(PIN_KEY_CID | PIN_KEY_MODE));
+	item.touch =
+	    part && !is_edit && !(item.keys.given & ~(unsigned)(PIN_KEY_CID | PIN_KEY_MODE));
 	pin_init(&item.pin);
 	r = pin_copy(&item.pin, &whole);
 	if (r == 0)

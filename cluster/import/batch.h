@@ -33,7 +33,7 @@ void batch_free(void *batch);
 /* Makes @batch use the rules for text that a user has entered on the peer's web page (http/web/):
  * - The line "- CID" pins the CID, because the dash is read as the bullet of a list. Other batches
  *   refuse such a line, because it could also be a mistyped "-CID", which unpins.
- * - Unpinning a CID that is not pinned is no error.
+ * - Unpinning a CID that is not pinned is no error, but editing it is.
  * - @defaults supplies the options that an entry omits. The batch takes ownership of defaults->pin.
  * - With defaults->replaces, the batch creates no new pins: an entry for a CID that is not pinned
  *   is skipped. */

@@ -17,6 +17,8 @@
 #include "types/versions/version_info.h"
 #include "util/clock.h"
 
+#define NOT_PINNED "pin is not part of the pinset" /* the words of the reference */
+
 static int note_removed_of_many(struct cluster_change *change, const struct pin *pin)
 {
 	struct buf line = BUF_INIT(0);
@@ -82,6 +84,20 @@ static int retain(struct cluster_change *change, const struct pin *stored,
 	return r;
 }
 
+/* Refuses an unpin or an edit of a CID that is not pinned. A list of CIDs is often stale, so the
+ * message for a batch says how to skip such lines. */
+static int refuse_absent(const struct cluster_item *item, struct err *e)
+{
+	if (item->line == 0)
+		return err_set_cause(e, -ENOENT, ERR_NOT_PINNED, NOT_PINNED);
+	return err_set_cause(e, -ENOENT, ERR_NOT_PINNED,
+			     NOT_PINNED
+			     " (line %llu), so nothing was changed. To skip absent pins, write %s",
+			     (unsigned long long)item->line,
+			     item->unpin ? "-=CID: sed 's/^-=*/-=/' FILE > batch"
+					 : "=CID {options}; to pin them, write +CID {options}");
+}
+
 static int decide_unpin(const struct store_txn *txn, struct cluster_change *change,
 			const struct cluster_item *item, struct pin *stored,
 			struct consensus_change *out, struct err *e)
@@ -92,7 +108,7 @@ static int decide_unpin(const struct store_txn *txn, struct cluster_change *chan
 	if (r == -ENOENT && item->if_pinned)
 		return 0;
 	if (r == -ENOENT)
-		return err_set_cause(e, -ENOENT, ERR_NOT_PINNED, "pin is not part of the pinset");
+		return refuse_absent(item, e);
 	if (r < 0)
 		return r;
 	if (item->read_ns && item->read_ns != row.changed_ns)
@@ -209,8 +225,11 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 	if (item->as_it_was && item->serial != 0 &&
 	    !latest_may_return(change->rq.cluster->latest, &item->pin.cid, item->serial))
 		return 0;
-	if ((item->reverts || (item->replaces && item->if_pinned)) && !item->is_part)
+	if ((item->reverts || item->keys.is_edit || (item->replaces && item->if_pinned)) &&
+	    !item->is_part)
 		r = changed_since(txn, item);
+	if (r == 1 && item->keys.is_edit && !item->if_pinned)
+		return refuse_absent(item, e);
 	change->skipped += r == 1;
 	if (r == 1 && change->whole)
 		return err_set(e, -ESTALE,

@@ -155,7 +155,7 @@ names() {
 	printf 'cid,name\n%s,yours\n' "$a" >"$M/batch"
 	jq -e '.name == "yours" and .metadata == {a: "b"} and .mode == "direct" and .expire_at == "2090-01-01T00:00:00Z"' "$pin"
 	printf 'cid,meta-b\n%s,c\n' "$a" >"$M/batch"
-	jq -e '.name == "yours" and .metadata == {b: "c"}' "$pin"
+	jq -e '.name == "yours" and .metadata == {a: "b", b: "c"}' "$pin"
 	jq -c 'del(.expire_at)' "$pin" >"$M/batch" # a line of a dump replaces the pin
 	jq -e '.expire_at == "0001-01-01T00:00:00Z" and .name == "yours"' "$pin"
 }

@@ -1,12 +1,35 @@
 /* Lines of a batch, at once and in pieces: the changes and the result are the same. The first byte
- * is the size of the pieces. */
+ * is the size of the pieces. Only an edit removes labels, and it never creates or unpins a pin. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/import/batch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
+
+static void check_item(const struct cluster_item *item)
+{
+	const struct pin_text removed = { PIN_REMOVED_VALUE, strlen(PIN_REMOVED_VALUE) };
+
+	if (item->keys.is_edit && (item->unpin || !item->replaces || !item->partial))
+		abort();
+	for (size_t i = 0; !item->keys.is_edit && i < item->pin.n_metadata; i++)
+		if (pin_text_compare(&item->pin.metadata[i].value, &removed) == 0)
+			abort();
+}
+
+static void check_items(struct batch *batch)
+{
+	struct cluster_request *rq = batch_take(batch);
+
+	if (!rq)
+		abort(); /* an accepted text is accepted again */
+	for (size_t i = 0; i < rq->n_items; i++)
+		check_item(&rq->items[i]);
+	cluster_request_free(rq);
+}
 
 static int run(const uint8_t *data, size_t n, size_t piece, size_t *ret_changes)
 {
@@ -21,6 +44,8 @@ static int run(const uint8_t *data, size_t n, size_t piece, size_t *ret_changes)
 	if (r < 0 && b && e.code == 0)
 		abort(); /* every refusal has its reason */
 	*ret_changes = r == 0 ? batch_changes(b) : 0;
+	if (*ret_changes > 0)
+		check_items(b);
 	batch_free(b);
 	return r;
 }

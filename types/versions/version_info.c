@@ -44,7 +44,7 @@ static bool text_is(const struct pin_text *text, const char *expected)
 	       (text->n == 0 || memcmp(text->p, expected, text->n) == 0);
 }
 
-static bool is_our_key(const struct pin_text *key)
+bool version_is_reserved_key(const struct pin_text *key)
 {
 	return key->n >= strlen(PREFIX) && memcmp(key->p, PREFIX, strlen(PREFIX)) == 0;
 }
@@ -193,7 +193,7 @@ static void drop(struct editor *editor, const char *key)
 
 	for (size_t i = 0; i < editor->n; i++)
 		if (key ? !text_is(&editor->entries[i].key, key)
-			: !is_our_key(&editor->entries[i].key))
+			: !version_is_reserved_key(&editor->entries[i].key))
 			editor->entries[kept++] = editor->entries[i];
 	editor->n = kept;
 }
@@ -390,6 +390,35 @@ int version_info_revive(struct pin *pin)
 	return edit_end(&editor);
 }
 
+int version_info_drop_labels(const struct pin *stored, struct pin *pin)
+{
+	struct editor editor = edit_begin(pin, 0);
+	struct version_info info;
+	size_t kept = 0;
+	bool keeps_replaced;
+
+	version_info_read(stored, &info);
+	keeps_replaced = version_is_earlier(&info) && (info.has_own_keys || info.replaced > 0);
+	for (size_t i = 0; i < editor.n; i++) {
+		const struct pin_text *key = &editor.entries[i].key;
+
+		if (version_is_reserved_key(key)
+			? info.has_own_keys
+			: keeps_replaced && text_is(key, VERSION_REPLACED_KEY))
+			editor.entries[kept++] = editor.entries[i];
+	}
+	editor.n = kept;
+	return edit_end(&editor);
+}
+
+int version_info_drop_pending(struct pin *pin)
+{
+	struct editor editor = edit_begin(pin, 0);
+
+	drop(&editor, KEY_PENDING);
+	return edit_end(&editor);
+}
+
 int version_info_keep(const struct pin *stored, struct pin *document)
 {
 	struct version_info info;
@@ -414,7 +443,7 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	for (size_t i = 0; i < stored->n_metadata; i++) {
 		const struct pin_meta *entry = &stored->metadata[i];
 
-		if (is_our_key(&entry->key) ||
+		if (version_is_reserved_key(&entry->key) ||
 		    (keeps_name && stays_earlier && text_is(&entry->key, VERSION_REPLACED_KEY)))
 			editor.entries[editor.n++] = *entry;
 	}

@@ -135,6 +135,9 @@ struct version_info {
 	int64_t dated;
 };
 
+/* Returns whether the metadata key begins with "pinfs.". */
+bool version_is_reserved_key(const struct pin_text *key);
+
 /* Returns whether @pin has the metadata of a version, even if that does not fit its CID, as after
  * damage to either. */
 bool version_has_any_keys(const struct pin *pin);
@@ -261,6 +264,14 @@ int version_info_clear(struct pin *pin);
 /* Makes @pin a present version without an expiry, whether it is a present or an earlier one. A pin
  * that files/ did not make loses the keys of an earlier version. Returns 0 or -ENOMEM. */
 int version_info_revive(struct pin *pin);
+
+/* Removes all metadata of @pin, which is to replace @stored, except for the keys that make @stored
+ * a version. Returns 0 or -ENOMEM. */
+int version_info_drop_labels(const struct pin *stored, struct pin *pin);
+
+/* Cancels a postponed retention period of @pin, so that its own expiry counts. Returns 0 or
+ * -ENOMEM. */
+int version_info_drop_pending(struct pin *pin);
 
 /*
  * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. @stored

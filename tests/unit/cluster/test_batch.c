@@ -114,7 +114,7 @@ TEST(bad_lines_are_refused_with_the_reason)
 		{ "+", "is not a CID" },
 		{ "- " A, "can mean to pin or to unpin" },
 		{ "+foo", "\"foo\" is not a CID" },
-		{ "-" A ".json", "is not a CID" },
+		{ "-" A ".txt", "is not a CID" },
 		{ "-" A " {}", "unexpected text after" },
 		{ "+" A " name", "" },
 		{ "+" A " {\"name\":", "" },
@@ -582,4 +582,178 @@ TEST(other_unknown_keys_of_complete_pins_and_of_services_are_accepted)
 		read_accepted(texts[i], &item);
 		pin_deinit(&item.pin);
 	}
+}
+
+/* ---- edits ---- */
+
+TEST(options_after_a_cid_are_an_edit)
+{
+	static const struct {
+		const char *text;
+		unsigned given;
+		bool if_pinned;
+	} cases[] = {
+		{ A " {}", 0, false },
+		{ A "{\"name\":null}", PIN_KEY_NAME, false },
+		{ A "\t{\"name\":\"a,\",\"shard_size\":1}\n# \"", PIN_KEY_NAME | PIN_KEY_SHARD_SIZE,
+		  false },
+		{ "/ipfs/" A " { \"expire_in\": \"1d\" } ", PIN_KEY_EXPIRE_AT, false },
+		{ "=" A " {\"meta-a\":null}", PIN_KEY_METADATA, true },
+		{ "=pins/" A ".json {\"name\":\"x/" B ".json {\"}", PIN_KEY_NAME, true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct cluster_item item;
+
+		read_accepted(cases[i].text, &item);
+		assert_cid(&item, A);
+		assert_true(item.keys.is_edit && item.partial && item.replaces && !item.touch);
+		assert_int_equal(item.keys.given, cases[i].given);
+		assert_int_equal(item.if_pinned, cases[i].if_pinned);
+		pin_deinit(&item.pin);
+	}
+}
+
+TEST(an_edit_refuses_what_it_would_not_do_and_says_what_to_write)
+{
+	assert_refused(A " {name:x}", "column");
+	assert_refused(A " {", "column");
+	assert_refused(A "x {\"name\":\"x\"}", A "x\" is not a CID");
+	assert_refused(A " {\"expire_in\":\"\"}", "write one, or null");
+	assert_refused(A " {\"allocations\":[]}", "write \"user_allocations\"");
+	assert_refused(A " {\"max_depth\":0}", "write \"mode\"");
+	assert_refused(A " {\"everywhere\":true}", "write \"replication\"");
+	assert_refused(A " {\"timestamp\":null}", "+CID {options}");
+	assert_refused(A " {\"type\":\"pin\"}", "+CID {options}");
+	assert_refused(A " {\"reference\":null}", "+CID {options}");
+	assert_refused(A " {\"pin_update\":\"" B "\"}", "+CID {options}");
+	assert_refused(A " {\"metadata\":{\"pinfs.cid\":null}}", "belongs to files/");
+	assert_refused(A " {\"meta-a\":{}}", "neither a text nor a number");
+	assert_refused(A " {\"name\":\"x\",\"title\":\"y\"}", "no effect");
+	assert_refused(A " {\"replicas\":2}", "did you mean \"replication\"");
+	assert_refused(A " {\"plan\":\"pro\"}", "unknown key \"plan\": for a label, write");
+	assert_refused(A " {\"cid\":\"" B "\"}", "another cid");
+	assert_refused("=" A, "write =CID {options} or -=CID");
+	assert_refused("=" A " name", "write =CID {options} or -=CID");
+	assert_refused("+=" A " {}", "write =CID {options} or -=CID");
+	assert_refused("?=" A " {}", "write =CID {options} or -=CID");
+	assert_refused("?" A ".json", "write ?CID {}");
+}
+
+TEST(different_edits_of_one_pin_are_refused_and_equal_ones_count_once)
+{
+	struct cluster_item item;
+
+	read_accepted(A " {\"expire_in\":\"1d\"}\n" A ".json {\"expire_in\":\"24h\"}", &item);
+	pin_deinit(&item.pin);
+	assert_refused(A " {\"name\":null}\n" A " {\"expire_at\":null}", "all options in one line");
+	assert_refused(A " {\"metadata\":null}\n" A " {\"metadata\":{}}", "in another way");
+	assert_refused(A " {\"user_allocations\":[\"a\"]}\n" A " {\"user_allocations\":[\"b\"]}",
+		       "in another way");
+}
+
+TEST(an_option_in_place_of_a_name_is_refused_with_the_edit)
+{
+	assert_refused(A " expire_in=90d", "write " A " {\"expire_in\":\"90d\"}");
+	assert_refused(A "\texpire-in=2 weeks", "{\"expire_in\":\"2 weeks\"}");
+	assert_refused(A " expire_at=never", "{\"expire_at\":\"never\"}");
+	assert_refused(A " expire_at=2100-01-01T00:00:00Z", "{\"expire_at\":" YEAR_2100 "}");
+	assert_refused(A " replication=2", "{\"replication\":2}");
+	assert_refused(A " replication=-1", "{\"replication\":\"-1\"}");
+}
+
+TEST(all_other_text_beside_a_cid_is_a_name)
+{
+	static const struct {
+		const char *text, *name;
+	} cases[] = {
+#define AFTER(separator, name) { A separator name, name }
+		AFTER(" ", "{draft} report"),
+		AFTER(" ", "{3F2504E0-4F89}"),
+		AFTER(" ", "=x"),
+		AFTER(" ", "name=x"),
+		AFTER(" ", "replicas=2"),
+		AFTER(" ", "replication="),
+		AFTER(" ", "replication = 2"),
+		AFTER(" ", "replication=-7"),
+		AFTER(" ", "replication_factor_min=1"),
+		AFTER(" ", "expire_in=soon"),
+		AFTER(" ", "expire_in=90d draft"),
+		AFTER(" recursive ", "expire_in=90d"),
+		AFTER(" recursive ", "{\"a\":1}"),
+		AFTER(",", "expire_in=90d"),
+		AFTER(",", "set {a:b}"),
+		AFTER(" ", A ".json"),
+		AFTER(" ", "pins/" B ".json"),
+		AFTER(": ", "dir/" B ".json"),
+		AFTER(",", "/pins/" B ".json"),
+		{ "pins/" B ".json " A, "pins/" B ".json" },
+		{ "/x  " A " /" B ".json", "/x /" B ".json" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct cluster_item item;
+
+		read_accepted(cases[i].text, &item);
+		assert_cid(&item, A);
+		assert_false(item.keys.is_edit);
+		assert_int_equal(item.pin.name.n, strlen(cases[i].name));
+		assert_memory_equal(item.pin.name.p, cases[i].name, item.pin.name.n);
+		pin_deinit(&item.pin);
+	}
+}
+
+/* ---- paths ---- */
+
+TEST(the_path_of_a_pin_stands_for_its_cid_in_each_kind_of_line)
+{
+	static const char *const folders[] = {
+		"",
+		"./",
+		"pins/",
+		"../pins/",
+		"status/by/error/",
+		"pinfs/pins/",
+		"/mnt/my pins/",
+		"by-name/my site/",
+		"by-name/a, b; {c}.json/",
+		"by-name/" B "/",
+		"./-draft/",
+		"/mnt/by-name/copy of " B " here/",
+	};
+	static const char *const forms[][2] = { { "", "" },     { "+", "" },   { "-", "" },
+						{ "-=", "" },   { "", " {}" }, { "=", " {}" },
+						{ "+", " {}" }, { "?", " {}" } };
+
+	for (size_t i = 0; i < ARRAY_LEN(folders) * ARRAY_LEN(forms); i++) {
+		const char *const *form = forms[i % ARRAY_LEN(forms)];
+		struct cluster_item by_path, by_cid;
+		char text[256];
+
+		snprintf(text, sizeof(text), "%s%s" A ".json%s", form[0],
+			 folders[i / ARRAY_LEN(forms)], form[1]);
+		read_accepted(text, &by_path);
+		snprintf(text, sizeof(text), "%s" A "%s", form[0], form[1]);
+		read_accepted(text, &by_cid);
+		assert_true(pin_equal_but_time(&by_path.pin, &by_cid.pin));
+		assert_int_equal(by_path.unpin, *form[0] == '-');
+		assert_int_equal(by_path.if_pinned, strchr(form[0], '=') != NULL);
+		assert_int_equal(by_path.keys.is_edit, by_cid.keys.is_edit);
+		assert_int_equal(by_path.reverts, by_cid.reverts);
+		assert_int_equal(by_path.touch, by_cid.touch);
+		pin_deinit(&by_path.pin);
+		pin_deinit(&by_cid.pin);
+	}
+}
+
+TEST(other_lines_that_end_in_the_file_of_a_pin_are_refused)
+{
+	assert_refused("-draft/" A ".json", "begin the path with");
+	assert_refused("site/" A ".json", "begin the path with");
+	assert_refused("-rw-r--r-- 1 root root 400 Jan  4 22:00 /mnt/pins/" A ".json", "unclear");
+	assert_refused("/ipfs/" B "/" A ".json", "a file within a CID");
+	assert_refused("/ipns/example.org/" A ".json", "IPNS");
+	assert_refused("https://example.org/pins/" A ".json", "is not a CID");
+	assert_refused(A ".json  " B ".json", "is not a CID");
+	assert_refused("pins/" A ".json:    \"name\": \"site\",", "is not a CID");
 }

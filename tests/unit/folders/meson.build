@@ -1,5 +1,5 @@
 foreach name, suites : {
-  'copies_line': one_thread, 'heads': one_thread, 'import_folders': 'unit', 'last_fate': 'unit', 'own_pins': one_thread,
+  'copies_line': one_thread, 'edits': 'unit', 'heads': one_thread, 'import_folders': 'unit', 'last_fate': 'unit', 'own_pins': one_thread,
   'pressure': one_thread, 'restore': one_thread, 'retention': one_thread, 'retention_ranks': one_thread,
   'vanished': 'unit', 'versions': 'unit', 'waits': one_thread,
 }
