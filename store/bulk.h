@@ -78,6 +78,9 @@ struct bulk_counts {
 	/* @pins_before counts the pins of the current pinset, and @pins those of the new one. The
 	 * other fields count the pins that the load adds, changes and removes. */
 	uint64_t pins_before, pins, added, changed, removed;
+	/* Number of changed pins that expire sooner than before. Pins that become or remain earlier
+	 * versions of files/ do not count, since those are meant to expire. */
+	uint64_t shortened;
 	/* Number of CIDs that were passed to bulk_add several times, with pins that differ. */
 	uint64_t repeated;
 	/* The pinset's change counter, store_info.revision, before and after the load. */

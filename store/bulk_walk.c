@@ -4,6 +4,8 @@
 
 #include "store/bulk_internal.h"
 #include "types/cid.h"
+#include "types/pin_pb.h"
+#include "types/versions/version_info.h"
 #include "util/order.h"
 
 struct walk {
@@ -17,6 +19,7 @@ struct walk {
 	struct key_row old_row;
 	bool has_old;
 	struct buf blocks; /* block numbers (uint64_t) of the current key */
+	struct pin pin;    /* scratch space for decoding */
 };
 
 static void next_item(struct walk *walk)
@@ -131,13 +134,46 @@ static int bulk_walk_step(struct walk *walk, struct bulk_step *step)
 	return r;
 }
 
-static void count_step(const struct bulk_step *step, struct bulk_counts *counts)
+/* Returns 1 if the step counts for bulk_counts.shortened, 0 if not, or -ENOMEM. */
+static int shortens_expiry(struct walk *walk, const struct bulk_step *step)
 {
+	struct version_info version;
+	struct bulk_view view;
+	int64_t expire_at;
+	int r;
+
+	if (!step->is_new || !step->is_old || step->equal)
+		return 0;
+	bulk_view(walk->bulk, step->record, &view);
+	expire_at = view.rec.head.expire_at;
+	if (expire_at == PIN_TIME_UNSET)
+		return 0;
+	r = pin_pb_decode(step->old.value, step->old.value_len, &walk->pin, NULL);
+	if (r == 0 && walk->pin.expire_at != PIN_TIME_UNSET && walk->pin.expire_at <= expire_at)
+		return 0;
+	if (r == 0 && !version_info_may_be_in(view.value, view.rec.value_len))
+		return 1;
+	if (r == 0)
+		r = pin_pb_decode(view.value, view.rec.value_len, &walk->pin, NULL);
+	if (r < 0)
+		return r == -ENOMEM ? r : 0;
+	version_info_read(&walk->pin, &version);
+	return version.replaced == 0;
+}
+
+static int count_step(struct walk *walk, const struct bulk_step *step, struct bulk_counts *counts)
+{
+	const int shortens = shortens_expiry(walk, step);
+
+	if (shortens < 0)
+		return shortens;
+	counts->shortened += (uint64_t)shortens;
 	counts->pins += step->is_new;
 	counts->added += step->is_new && !step->is_old;
 	counts->changed += step->is_new && step->is_old && !step->equal;
 	counts->removed += !step->is_new && step->is_old;
 	counts->repeated += step->repeated;
+	return 0;
 }
 
 /* Returns 0 if the walk may continue. It must end when the disk is nearly full: other changes
@@ -165,6 +201,7 @@ int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic
 	r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[TABLE_KEYS], &walk.cursor));
 	if (r < 0)
 		goto out_merge;
+	pin_init(&walk.pin);
 	r = next_old(&walk, MDB_FIRST);
 	next_item(&walk);
 	while (r == 0 && (walk.has_item || walk.has_old)) {
@@ -177,8 +214,9 @@ int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic
 			break;
 		r = fn(arg, &step);
 		if (r == 0)
-			count_step(&step, ret);
+			r = count_step(&walk, &step, ret);
 	}
+	pin_deinit(&walk.pin);
 	buf_deinit(&walk.blocks);
 	mdb_cursor_close(walk.cursor);
 out_merge:

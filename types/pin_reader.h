@@ -26,14 +26,23 @@
 #include "util/json_place.h"
 #include "util/plain_text.h"
 
+/* The key "method" of an import. */
+enum import_method {
+	IMPORT_METHOD_DEFAULT, /* the key is absent */
+	IMPORT_METHOD_REPLACE,
+	IMPORT_METHOD_UPDATE,
+	IMPORT_METHOD_MERGE,
+	IMPORT_METHOD_ADD,
+};
+
 /*
  * An import loads a file of pins into the pinset. The file may begin with the JSON object
  * {"import":{...}}, which has these options for the whole import. The manual page pinfs-tree(7)
  * explains their values.
  */
 struct import_options {
-	bool given;       /* true if the file begins with an "import" object */
-	unsigned method;  /* the key "method": 0 if absent, 1 "replace", 2 "update", 3 "merge" */
+	bool given; /* true if the file begins with an "import" object */
+	enum import_method method;
 	unsigned peerset; /* the key "peerset": 0 if absent, 1 "keep", 2 "single" */
 	/*
 	 * Overrides for every imported pin. A replication factor in @pin applies unless it is 0.

@@ -19,9 +19,9 @@
 #define KEY "import"
 
 /* Removes @key from the object @from. Its value must be one of the @n @words; the first word is the
- * default. */
+ * default. @choices lists the others for a message. */
 static int take_word(json_t *from, const char *key, const char *const *words, size_t n,
-		     unsigned *ret, struct err *e)
+		     const char *choices, unsigned *ret, struct err *e)
 {
 	const json_t *value = json_object_get(from, key);
 	const char *text = value ? json_string_value(value) : "";
@@ -30,9 +30,8 @@ static int take_word(json_t *from, const char *key, const char *const *words, si
 	while (i < n && (!text || strcmp(text, words[i]) != 0))
 		i++;
 	if (i == n)
-		return err_set(e, -EINVAL, "%s \"%.40s\" is unknown: write \"%s\", \"%s\"%s%s%s",
-			       key, text ? text : "", words[1], words[2], n > 3 ? " or \"" : "",
-			       n > 3 ? words[3] : "", n > 3 ? "\"" : "");
+		return err_set(e, -EINVAL, "%s \"%.40s\" is unknown: write %s", key,
+			       text ? text : "", choices);
 	*ret = i;
 	json_object_del(from, key);
 	return 0;
@@ -71,11 +70,12 @@ static int read_pin_options(const json_t *from, struct import_options *options, 
 static int read_import_options(const char *text, size_t n, struct import_options *options,
 			       struct err *e)
 {
-	static const char *const methods[] = { "", "replace", "update", "merge" };
+	static const char *const methods[] = { "", "replace", "update", "merge", "add" };
 	static const char *const peersets[] = { "", "keep", "single" };
 	json_error_t why;
 	json_t *all = json_loadb(text, n, JSON_REJECT_DUPLICATES, &why);
 	json_t *inner = json_object_get(all, KEY);
+	unsigned method = IMPORT_METHOD_DEFAULT;
 	int r;
 
 	if (!all) {
@@ -86,10 +86,13 @@ static int read_import_options(const char *text, size_t n, struct import_options
 		r = err_set(e, -EINVAL, "write {\"" KEY "\":{...}}, and nothing beside it");
 		goto out;
 	}
-	r = take_word(inner, "method", methods, ARRAY_LEN(methods), &options->method, e);
+	r = take_word(inner, "method", methods, ARRAY_LEN(methods),
+		      "\"add\", \"merge\", \"update\" or \"replace\"", &method, e);
 	if (r < 0)
 		goto out;
-	r = take_word(inner, "peerset", peersets, ARRAY_LEN(peersets), &options->peerset, e);
+	options->method = (enum import_method)method;
+	r = take_word(inner, "peerset", peersets, ARRAY_LEN(peersets), "\"keep\", \"single\"",
+		      &options->peerset, e);
 	if (r < 0)
 		goto out;
 	r = read_pin_options(inner, options, e);

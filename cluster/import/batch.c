@@ -253,7 +253,7 @@ static int refuse_options(const struct batch *batch, struct err *e)
 	return err_set(
 	    e, -EINVAL,
 	    "a batch cannot have import options: remove them to add these pins, or write this dump "
-	    "to state/import, which removes all other pins unless the method is merge");
+	    "to state/import, which removes all other pins unless the method is add or merge");
 }
 
 int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e)

@@ -69,15 +69,13 @@ static json_t *names_json(const struct import_names *list)
 	return ret;
 }
 
-static void warn_of_expired(const struct import_names *list, struct buf *out)
+/* Appends the warning @text, and the names of the folders that it is about. */
+static void warn_of_folders(const char *text, const struct import_names *list, struct buf *out)
 {
 	const char *separator = ": ";
 	uint64_t named = 0;
 
-	buf_printf(out,
-		   "%sthe dump has versions of folders in files/ that have expired or were "
-		   "removed, so their content may be gone",
-		   out->len > 0 ? "; " : "");
+	buf_printf(out, "%s%s", out->len > 0 ? "; " : "", text);
 	for (const char *name = list->names, *end; (end = strchr(name, '/'));
 	     name = end + 1, named++) {
 		buf_printf(out, "%s%.*s", separator, (int)(end - name), name);
@@ -104,12 +102,26 @@ static json_t *warning_json(const struct import_result *result)
 			   "%sCIDs that the file has twice with different options: %llu; the last "
 			   "entry counts",
 			   text.len > 0 ? "; " : "", (unsigned long long)result->counts.repeated);
+	if (result->counts.shortened > 0)
+		buf_printf(&text,
+			   "%spins that get an earlier expiry from this list: %llu; the method "
+			   "\"add\" leaves existing pins as they are",
+			   text.len > 0 ? "; " : "", (unsigned long long)result->counts.shortened);
 	if (result->cut)
 		buf_printf(&text,
 			   "%sthe file may be incomplete: the pins behind its last one are missing",
 			   text.len > 0 ? "; " : "");
 	if (result->expired.n > 0)
-		warn_of_expired(&result->expired, &text);
+		warn_of_folders(
+		    "the dump has versions of folders in files/ that have expired or were "
+		    "removed, so their content may be gone",
+		    &result->expired, &text);
+	if (result->deleted.n > 0) {
+		warn_of_folders("the method \"add\" does not bring back these deleted folders",
+				&result->deleted, &text);
+		buf_printf(&text, "; to get one back, take a TIME from ls files/NAME~versions, and "
+				  "run mv files/NAME~versions/TIME files/NAME");
+	}
 	ret = text.len > 0 ? json_stringn((const char *)text.data, text.len) : NULL;
 	buf_deinit(&text);
 	return ret;

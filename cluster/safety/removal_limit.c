@@ -428,12 +428,12 @@ int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint6
 	pthread_mutex_lock(&limit->lock);
 	if (pins > LIMIT_FLOOR && removed > pins / 2 &&
 	    removed > allowance_now(limit, clock_mono_ms()))
-		r = err_set(
-		    e, -EPERM,
-		    "mass-removal limit: the dump would remove %llu of %llu pins; to allow it: "
-		    "echo %llu > state/allow, then import again",
-		    (unsigned long long)removed, (unsigned long long)pins,
-		    (unsigned long long)removed);
+		r = err_set(e, -EPERM,
+			    "mass-removal limit: the dump would remove %llu of %llu "
+			    "pins. " REMOVAL_LIMIT_ADD_INSTEAD ". To allow the removal: "
+			    "echo %llu > state/allow, then import again",
+			    (unsigned long long)removed, (unsigned long long)pins,
+			    (unsigned long long)removed);
 	pthread_mutex_unlock(&limit->lock);
 	return r;
 }

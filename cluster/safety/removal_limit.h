@@ -112,6 +112,11 @@ void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spe
  * that they have used. */
 void removal_limit_note_new_pins(struct removal_limit *limit, uint64_t n);
 
+/* The first remedy in each refusal of a dump that lacks pins. */
+#define REMOVAL_LIMIT_ADD_INSTEAD                                                                  \
+	"To add its missing pins and remove none, use the method add: sed '1i "                    \
+	"{\"import\":{\"method\":\"add\"}}' FILE > state/import"
+
 /*
  * Checks an import that would remove @removed of @pins pins. Returns -EPERM if all of the following
  * hold, and 0 otherwise:

@@ -33,7 +33,8 @@
 struct folder_scan {
 	struct import *import;
 	bool merges;
-	struct cid_set names;  /* the names of folders, as name_key hashes them */
+	const struct store_txn *txn; /* the transaction of the rows that note_row gets */
+	struct cid_set names;        /* the names of folders, as name_key hashes them */
 	struct cid_set wanted; /* folders without metadata, and the bases of unstored changes */
 	struct pin stored, dumped;
 	struct buf additions; /* struct addition, each followed by its CID */
@@ -73,6 +74,50 @@ static bool has_name(const struct cid_set *names, const struct pin_text *name)
 	return cid_set_has(names, &key);
 }
 
+/* Adds a name to a list of the result, once. */
+static int report(struct cid_set *reported, struct import_names *list, const struct pin_text *name)
+{
+	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
+	const size_t used = strlen(list->names);
+	int r = add_name(reported, name);
+
+	if (r != 0)
+		return r < 0 ? r : 0;
+	list->n++;
+	name_shown(folder, name_folder(name->p, name->n, folder), shown);
+	if (used + strlen(shown) + 1 < sizeof(list->names))
+		snprintf(list->names + used, sizeof(list->names) - used, "%s/", shown);
+	return 0;
+}
+
+/* Returns 1 if the folder with the name of @pin has a current version, 0 if not, or -errno. */
+static int is_in_use(const struct store_txn *txn, const struct pin *pin)
+{
+	struct resolved resolved = { 0 };
+	int r = history_resolve_name(txn, pin->name.p, pin->name.n, NULL, &resolved);
+
+	if (r == 0)
+		r = resolved.n_present > 0;
+	resolved_deinit(&resolved);
+	return r;
+}
+
+/* Reports the folder of the earlier version scan->stored if it is deleted, and if the method "add"
+ * has skipped that version, which is current in the dump. */
+static int note_skipped(struct folder_scan *scan)
+{
+	struct import *import = scan->import;
+	int r;
+
+	if (!cid_set_has(&import->skipped_versions, &scan->stored.cid))
+		return 0;
+	r = is_in_use(scan->txn, &scan->stored);
+	if (r != 0)
+		return r < 0 ? r : 0;
+	return report(&import_folders_of(import)->deleted, &import->result.deleted,
+		      &scan->stored.name);
+}
+
 /* ---- which pins are folders ---- */
 
 static int note_row(void *arg, const struct pin_row *row)
@@ -89,6 +134,8 @@ static int note_row(void *arg, const struct pin_row *row)
 		return r;
 	version_info_read(&scan->stored, &version);
 	r = version_is_of_files(&version) ? add_name(&scan->names, &scan->stored.name) : 0;
+	if (r >= 0 && version.replaced > 0)
+		r = note_skipped(scan);
 	if (r >= 0 && scan->adds)
 		r = rollbacks_note_stored(&scan->rollbacks, row, &scan->stored);
 	return r < 0 ? r : 0;
@@ -201,6 +248,7 @@ static int find_folders(struct folder_scan *scan)
 		if (r < 0)
 			return r;
 		pins = store_info(txn)->pins;
+		scan->txn = txn;
 		r = pinset_turn(txn, false, &at, note_row, scan);
 		store_read_end(txn);
 	} while (r == 1);
@@ -230,22 +278,6 @@ static bool is_folder(const struct folder_scan *scan, const struct pin *pin,
 
 /* ---- the differences ---- */
 
-/* Adds a name to a list of the result, once. */
-static int report(struct cid_set *reported, struct import_names *list, const struct pin_text *name)
-{
-	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
-	const size_t used = strlen(list->names);
-	int r = add_name(reported, name);
-
-	if (r != 0)
-		return r < 0 ? r : 0;
-	list->n++;
-	name_shown(folder, name_folder(name->p, name->n, folder), shown);
-	if (used + strlen(shown) + 1 < sizeof(list->names))
-		snprintf(list->names + used, sizeof(list->names) - used, "%s/", shown);
-	return 0;
-}
-
 static int report_set_back(struct import *import, const struct pin_text *name)
 {
 	return report(&import_folders_of(import)->set_back, &import->result.set_back, name);
@@ -263,18 +295,6 @@ static int note_new(struct folder_scan *scan, const struct store_txn *txn)
 		return 0;
 	return report(&import_folders_of(import)->expired, &import->result.expired,
 		      &scan->dumped.name);
-}
-
-/* Returns 1 if the folder with the name of @pin has a current version, 0 if not, or -errno. */
-static int is_in_use(const struct store_txn *txn, const struct pin *pin)
-{
-	struct resolved resolved = { 0 };
-	int r = history_resolve_name(txn, pin->name.p, pin->name.n, NULL, &resolved);
-
-	if (r == 0)
-		r = resolved.n_present > 0;
-	resolved_deinit(&resolved);
-	return r;
 }
 
 /* Handles a stored pin that the dump lacks (@gone) or changes. */
@@ -394,6 +414,7 @@ int import_folders_new(void *folders, struct import *import)
 		return -ENOMEM;
 	cid_set_init(&state->set_back);
 	cid_set_init(&state->expired);
+	cid_set_init(&state->deleted);
 	cid_set_init(&state->restored);
 	import->hook_state = state;
 	return 0;
@@ -405,6 +426,7 @@ void import_folders_free(void *folders, struct import *import)
 
 	cid_set_deinit(&state->set_back);
 	cid_set_deinit(&state->expired);
+	cid_set_deinit(&state->deleted);
 	cid_set_deinit(&state->restored);
 	stamped_set_deinit(&state->dumped);
 	free(state);
@@ -457,12 +479,14 @@ int import_folders_keep(void *folders, struct import *import, bool adds, struct 
 void import_folders_forget(void *folders, struct import *import)
 {
 	struct import_folders *state = import_folders_of(import);
-	struct cid_set *const sets[] = { &state->set_back, &state->expired, &state->restored };
+	struct cid_set *const sets[] = { &state->set_back, &state->expired, &state->deleted,
+					 &state->restored };
 
 	for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
 		cid_set_deinit(sets[i]);
 		cid_set_init(sets[i]);
 	}
 	import->result.displaced = 0;
-	import->result.set_back = import->result.expired = (struct import_names){ 0 };
+	import->result.set_back = import->result.expired = import->result.deleted =
+	    (struct import_names){ 0 };
 }

@@ -7,9 +7,8 @@
 
 struct import_folders {
 	struct retention_clock clock; /* the time when the request started */
-	/* Hashes of the names in result.set_back and result.expired, so that no name is listed
-	 * twice. */
-	struct cid_set set_back, expired;
+	/* Hashes of the names in the lists of the result, so that no name is listed twice. */
+	struct cid_set set_back, expired, deleted;
 	struct stamped_set dumped; /* the pins of the dump that have a version vector */
 	/* The pins that roll a folder back. Each was given a new version vector, so that no merge
 	 * undoes the rollback (restore.h). */

@@ -42,7 +42,8 @@ TEST_WITH(changes_made_while_a_dump_is_written_stay, setup, teardown)
 {
 	static const char *const first[] = { "", "{\"import\":{\"method\":\"replace\"}}\n",
 					     "{\"import\":{\"method\":\"update\"}}\n",
-					     "{\"import\":{\"method\":\"merge\"}}\n" };
+					     "{\"import\":{\"method\":\"merge\"}}\n",
+					     "{\"import\":{\"method\":\"add\"}}\n" };
 	static char dump[DUMP_MAX], now[DUMP_MAX], after[DUMP_MAX];
 	struct fix *f = *state;
 	struct import *im;
@@ -66,6 +67,33 @@ TEST_WITH(changes_made_while_a_dump_is_written_stay, setup, teardown)
 		read_dump(f, after);
 		assert_string_equal(now, after);
 	}
+}
+
+TEST_WITH(the_method_add_leaves_a_pin_that_is_made_or_removed_while_the_dump_is_written, setup,
+	  teardown)
+{
+	static const char first[] = "{\"import\":{\"method\":\"add\"}}\n";
+	static char dump[DUMP_MAX], now[DUMP_MAX], after[DUMP_MAX];
+	struct fix *f = *state;
+	struct import *im;
+	size_t n;
+
+	open_cluster(f);
+	see_peers(f, 4);
+	for (unsigned k = 1; k <= 2; k++)
+		assert_int_equal(0, run(f, change(k, "old", false)));
+	n = read_dump(f, dump);
+	assert_int_equal(0, run(f, change(1, "", true)));
+	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
+	assert_int_equal(0, run(f, change(2, "", true)));
+	assert_int_equal(0, checked_feed(im, first, strlen(first), NULL));
+	assert_int_equal(0, checked_feed(im, dump, n, NULL));
+	assert_int_equal(0, run(f, change(1, "new", false)));
+	read_dump(f, now);
+	assert_int_equal(0, checked_finish(im, NULL));
+	assert_int_equal(0, run(f, cluster_import_new(im, false)));
+	read_dump(f, after);
+	assert_string_equal(now, after);
 }
 
 TEST_WITH(a_new_peer_rotates_its_dumps_when_it_has_its_pins, setup, teardown)

@@ -431,3 +431,78 @@ VERSIONS_TEST(a_restore_does_not_cover_a_version_that_was_stored_while_the_dump_
 	assert_false(supersedes(f, 1, 3) || supersedes(f, 3, 1));
 	buf_deinit(&dump);
 }
+
+/* ---- the method "add", and expiries ---- */
+
+static void pin_until(struct fix *f, unsigned number, int64_t expire_at)
+{
+	struct cluster_request *rq = foreign_pin("other", number);
+
+	rq->items[0].pin.expire_at = expire_at;
+	rq->items[0].keys.given |= PIN_KEY_EXPIRE_AT;
+	assert_int_equal(0, run(f, rq));
+}
+
+VERSIONS_TEST(the_method_add_only_adds_and_names_the_folders_that_stay_deleted)
+{
+	struct cluster_request *unpin;
+	struct buf pins;
+
+	open_peer(f);
+	edit(f, "changed", NONE, 1);
+	edit(f, "removed", NONE, 3);
+	edit(f, "removed before", NONE, 5);
+	edit(f, "removed before", 5, NONE);
+	pin_until(f, 6, now_s + HOUR);
+	pin_until(f, 7, now_s + HOUR);
+	pins = dump_of(f);
+	edit(f, "changed", 1, 2);
+	edit(f, "removed", 3, 4);
+	edit(f, "removed", 4, NONE);
+	pin_until(f, 6, now_s + WEEK);
+	unpin = foreign_pin("other", 7);
+	unpin->items[0].unpin = true;
+	assert_int_equal(0, run(f, unpin));
+	for (int check = 1; check >= 0; check--) {
+		assert_int_equal(0, import_dump(f, with_method("add", &pins), check));
+		assert_int_equal(!check, version(f, 7).exists);
+		expect_result(f, check, "method", "\"add\"");
+		expect_result(f, check, "added", "1");
+		expect_result(f, check, "changed", "0");
+		expect_result(f, check, "warning",
+			      "\"the method \\\"add\\\" does not bring back these deleted folders: "
+			      "removed; to get one back, take a TIME from ls files/NAME~versions, "
+			      "and run mv files/NAME~versions/TIME files/NAME\"");
+	}
+	expect_present(f, 2, "changed");
+	assert_int_equal(VERSION_REPLACED, version(f, 3).info.end);
+	assert_int_equal(now_s + WEEK, version(f, 6).pin.expire_at);
+	assert_int_equal(now_s + HOUR, version(f, 7).pin.expire_at);
+	buf_deinit(&pins);
+}
+
+VERSIONS_TEST(an_import_or_a_check_that_shortens_expiries_says_so)
+{
+	static const char *const methods[] = { "merge", "update", "replace" };
+	struct buf pins;
+
+	open_peer(f);
+	edit(f, "site", NONE, 1);
+	pin_until(f, 5, now_s + HOUR);
+	pin_until(f, 6, now_s + HOUR);
+	pin_until(f, 7, now_s + WEEK);
+	pins = dump_of(f);
+	edit(f, "site", 1, 2); /* A displaced version gets an expiry, but does not count. */
+	for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
+		pin_until(f, 5, now_s + WEEK);
+		pin_until(f, 6, PIN_TIME_UNSET);
+		pin_until(f, 7, now_s + HOUR);
+		for (int check = 1; check >= 0; check--) {
+			assert_int_equal(0, import_dump(f, with_method(methods[i], &pins), check));
+			expect_result(f, check, "warning",
+				      "\"pins that get an earlier expiry from this list: 2; the "
+				      "method \\\"add\\\" leaves existing pins as they are\"");
+		}
+	}
+	buf_deinit(&pins);
+}

@@ -506,8 +506,8 @@ TEST(an_option_that_means_nothing_is_refused)
 {
 	static const struct error_case cases[] = {
 		{ "{\"import\":{\"method\":\"move\"}}",
-		  "line 1, column 1: import: method \"move\" is unknown: write \"replace\", "
-		  "\"update\" or \"merge\"",
+		  "line 1, column 1: import: method \"move\" is unknown: write \"add\", "
+		  "\"merge\", \"update\" or \"replace\"",
 		  0 },
 		{ "{\"import\":{\"peerset\":1}}",
 		  "line 1, column 1: import: peerset \"\" is unknown: write \"keep\", \"single\"",
