@@ -495,8 +495,10 @@ only. To put a file back, download it, and upload it in "Files". A whole folder
 needs a terminal. An incomplete snapshot is marked, and a download that meets
 damaged or missing bytes fails.
 
-"Saved pin lists" are the dumps in _backups/_. The page does not restore a dump
-without pins.
+"Saved pin lists" are the dumps in _backups/_. If a restore would also change or
+remove pins, the page first offers to add only the missing ones. That is the
+import method *add*, which *method=add* selects for *POST /web/restore*. The
+page does not restore a dump without pins.
 
 # PINNING SERVICE API
 

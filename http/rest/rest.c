@@ -109,10 +109,10 @@ static const struct http_route routes[] = {
 	{ "GET", "/web/{file}?*", web_get_file },
 	{ "POST", "/web/batch?add|edit|allow|" PIN, web_post_batch, HTTP_CHANGES | HTTP_PIN,
 	  .begin = web_begin_batch, .take = web_take_batch },
-	{ "POST", "/web/check?backup|allow", web_post_dump, HTTP_BACKUP, .begin = web_begin_dump,
-	  .take = web_take_dump },
-	{ "POST", "/web/restore?backup|allow|since", web_post_dump, HTTP_CHANGES | HTTP_BACKUP,
+	{ "POST", "/web/check?backup|allow|method", web_post_dump, HTTP_BACKUP,
 	  .begin = web_begin_dump, .take = web_take_dump },
+	{ "POST", "/web/restore?backup|allow|since|method", web_post_dump,
+	  HTTP_CHANGES | HTTP_BACKUP, .begin = web_begin_dump, .take = web_take_dump },
 	{ NULL },
 };
 

@@ -267,9 +267,18 @@ void web_begin_dump(struct http_request *rq)
 {
 	const char *name = http_query_get(&rq->query, "backup");
 	bool check = strcmp(rq->path, "/web/check") == 0;
-	int fd = name ? web_open_backup(rq, name) : -1, r;
-	struct web_dump *dump = name && fd < 0 ? NULL : web_dump_new(rq, fd);
+	const char *method = http_query_get(&rq->query, "method");
+	struct web_dump *dump;
+	int fd, r;
 
+	if (method && strcmp(method, "add") != 0) {
+		http_fail(rq, 400,
+			  "the parameter method can only be add: write another method in the first "
+			  "line of the dump");
+		return;
+	}
+	fd = name ? web_open_backup(rq, name) : -1;
+	dump = name && fd < 0 ? NULL : web_dump_new(rq, fd);
 	if (!dump)
 		return;
 	r = cluster_import_begin(rq->cluster, check, &dump->import);
@@ -278,6 +287,8 @@ void web_begin_dump(struct http_request *rq)
 		return;
 	}
 	import_allow(dump->import, check ? UINT64_MAX : web_number(rq, "allow"));
+	if (method)
+		import_set_adding(dump->import);
 	import_set_opened(dump->import, web_number(rq, "since"));
 }
 

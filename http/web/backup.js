@@ -129,31 +129,58 @@ async function check(query, options) {
 	}
 }
 
-/** Shows what restoring would change, and restores if the user agrees. */
+/** Returns the button that applies the import which @report describes, and then calls @close. */
+function restoreButton(text, kind, query, options, report, close) {
+	return button(text, kind, async () => {
+		const confirmed = new URLSearchParams(query);
+
+		confirmed.set('allow', report.removed + (report.displaced ?? 0));
+		confirmed.set('since', report.since); // pins that others have made meanwhile stay
+		const done = await json('POST', `web/restore?${confirmed}`, options);
+
+		close();
+		say(`Restored: ${number(done.added)} added, ${number(done.changed)} changed, ${number(done.removed)} removed.`,
+			...done.backup ? [button('Undo', '', () => checkBackup('the pins from before', { backup: done.backup }))] : []);
+	});
+}
+
+/** Returns the offer to add only the pins that the cluster lacks, or null if there is none to add. */
+async function additionOffer(source, options, close) {
+	const query = new URLSearchParams({ ...source, method: 'add' });
+	const report = await check(query, options);
+
+	return !report?.added ? null : [
+		element('h3', {}, 'Add what is missing'),
+		element('p', {}, `The cluster lacks ${count(report.added, 'pin')} of this list. Adding them changes and removes no other pin.`),
+		namesOf('added', report.added, report.named.added),
+		report.warning ? element('p', { class: 'warning' }, report.warning) : null,
+		element('div', { class: 'row' }, restoreButton('Add the missing pins', 'primary', query, options, report, close)),
+		element('h3', {}, 'Or go back to this list'),
+	];
+}
+
+/** Shows what restoring would change, and restores if the user agrees. If that would change or remove pins, the dialog
+ * first offers to add only the missing ones. */
 export async function checkBackup(name, source, options) {
 	const query = new URLSearchParams(source);
 	const report = await check(query, options);
 
 	if (!report)
 		return;
-	const { pins, added, changed, removed, named, since, warning, displaced = 0, folders_set_back: setBack } = report;
-	const restore = button('Restore', removed > 0 ? 'danger' : 'primary', async () => {
-		query.set('allow', removed + displaced);
-		query.set('since', since); // pins that others have made meanwhile stay
-		const done = await json('POST', `web/restore?${query}`, options);
-
-		box.close();
-		say(`Restored: ${number(done.added)} added, ${number(done.changed)} changed, ${number(done.removed)} removed.`,
-			...done.backup ? [button('Undo', '', () => checkBackup('the pins from before', { backup: done.backup }))] : []);
-	});
+	const { method, pins, added, changed, removed, named, warning, folders_set_back: setBack } = report;
+	const close = () => box.close();
+	const offer = added > 0 && changed + removed > 0 ? await additionOffer(source, options, close) : null;
 	const same = added + changed + removed === 0;
+	const effect = ['add', 'merge'].includes(method) ? `This list has ${count(pins, 'pin')}, and removes none.`
+		: `This replaces all pins of the cluster by ${count(pins, 'pin')}.`;
 	const box = openDialog(`Restore ${name}?`, [
+		...offer ?? [],
 		element('p', {}, same ? `This list has the same pins as the cluster now (${count(pins, 'pin')}). Restoring would change nothing.`
-			: `This replaces all pins of the cluster by ${count(pins, 'pin')}. Compared with now:`),
+			: `${effect} Compared with now:`),
 		namesOf('removed', removed, named.removed), namesOf('added', added, named.added), namesOf('changed', changed, named.changed),
 		setBack ? element('p', {}, `These folders of files/ go back in time: ${setBack.join(', ')}. What they have now stays as an earlier version.`) : null,
 		same ? null : element('p', { class: 'muted' }, 'The present pin list is saved first.'),
 		warning ? element('p', { class: 'warning' }, warning) : null,
-		same ? null : element('div', { class: 'row' }, restore),
+		same ? null : element('div', { class: 'row' }, restoreButton('Restore', removed > 0 || offer ? 'danger' : 'primary', query, options, report, close)),
 	]);
 }

@@ -258,6 +258,7 @@ void web_get_backup(struct http_request *rq);
  *    import that removes at most "allow" pins. A dry run ignores this parameter.
  *  - "since": the value of the key "since" in the reply to an earlier dry run. The import then does
  *    not remove pins that were made after that dry run, even though the dump lacks them.
+ *  - "method": "add" only adds the absent pins, whatever the first line of the dump says.
  */
 void web_begin_dump(struct http_request *rq);
 

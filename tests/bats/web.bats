@@ -437,6 +437,31 @@ undo_latest() {
 	[ "$(jq -r .metadata.owner "$M/pins/$(cid_of kept).json")" = web ]
 }
 
+@test "the page first offers to add the missing pins of a list, which leaves the other pins as they are" {
+	local renewed
+	pins lost renewed
+	renewed=$(cid_of renewed)
+	echo "$renewed"' {"expire_in":"1d"}' >"$M/batch"
+	cp "$M/state/export" "$BATS_TEST_TMPDIR/night.json"
+	rm "$M/pins/$(cid_of lost).json"
+	echo "$renewed"' {"expire_at":"2100-01-01T00:00:00Z"}' >"$M/batch"
+	pins newer
+	browse <<-EOF
+		open backup
+		attach $BATS_TEST_TMPDIR/night.json
+		wait dialog Restore night.json?
+		wait The cluster lacks 1 pin of this list
+		wait get an earlier expiry from this list: 1
+		order button Add the missing pins, button Restore
+		shots add-first
+		click button Add the missing pins
+		wait Restored: 1 added, 0 changed, 0 removed.
+	EOF
+	[ "$(names | xargs)" = "lost newer renewed" ]
+	jq -e '.expire_at == "2100-01-01T00:00:00Z"' "$M/pins/$renewed.json"
+	api POST '/web/restore?method=merge' --data-binary "@$BATS_TEST_TMPDIR/night.json" | jq -e '.code == 400'
+}
+
 @test "a pin list without pins is not offered for a restore, and a file without pins is explained calmly" {
 	rm -r "${M:?}/state" # The README resets a machine that has no pins.
 	wait_for 20 grep -x 1 "$M/health/ready"
