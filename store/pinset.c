@@ -503,13 +503,34 @@ static int row_unname(struct store_txn *txn, const struct pin_row *row)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Removes the row from indexes and counters; the row itself remains. */
-static int row_unindex(struct store_txn *txn, uint64_t serial, struct pin_row *ret)
+/* Returns 1 if the name index lists @row under the name of @next, 0 if that is not certain, or
+ * -ENOMEM. Names are in no order, so leaving them alone spares a large change most of its pages. */
+static int keeps_name(const struct store_txn *txn, const struct pin_row *row,
+		      const struct pin *next)
+{
+	const uint64_t names_after = store_info(txn)->names_after;
+	struct pin before;
+	int r;
+
+	if (row->name == 0 && names_after != 0 && row->serial > names_after)
+		return 0;
+	pin_init(&before);
+	r = pin_pb_decode(row->value, row->value_len, &before, NULL);
+	if (r == 0)
+		r = pin_text_compare(&before.name, &next->name) == 0;
+	pin_deinit(&before);
+	return r == -ENOMEM || r > 0 ? r : 0;
+}
+
+/* Removes the row from indexes and counters; the row itself remains. @next is the pin that replaces
+ * it, or NULL. Returns 1 if the name stays in its index for @next, 0 if not, or -errno. */
+static int row_unindex(struct store_txn *txn, uint64_t serial, const struct pin *next,
+		       struct pin_row *ret)
 {
 	struct store_info *info = store_info_edit(txn);
 	struct pin_row_head head;
 	MDB_val val;
-	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
+	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val), is_named;
 
 	if (r == 0)
 		r = row_parse(txn, serial, &val, NULL, ret);
@@ -520,12 +541,14 @@ static int row_unindex(struct store_txn *txn, uint64_t serial, struct pin_row *r
 		return 0;
 	info->pins--;
 	info->export_bytes -= head.line_len;
-	r = row_unname(txn, ret);
-	if (r == 0 && head.expire_at != PIN_TIME_UNSET)
+	is_named = next ? keeps_name(txn, ret, next) : 0;
+	r = is_named == 0 ? row_unname(txn, ret) : is_named;
+	if (r >= 0 && head.expire_at != PIN_TIME_UNSET)
 		r = due_del(txn, DUE_EXPIRY, head.expire_at, serial);
-	return r;
+	return r < 0 ? r : is_named;
 }
 
+/* @pin is NULL if the name index has the row already. */
 static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const struct pin *pin,
 		     struct pin_row_head *head, uint8_t rank)
 {
@@ -542,7 +565,7 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 	r = 0;
 	if (is_new && txn->names_later)
 		names_postpone(txn, serial);
-	else
+	else if (pin)
 		r = names_add(txn, pin->name.p, pin->name.n, serial, &head->name);
 	info->pins++;
 	info->export_bytes += head->line_len;
@@ -644,7 +667,7 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 				     .priority = priority,
 				     .flags = (uint16_t)flags,
 				     .cid_len = cid->len };
-	bool is_new = key_row->serial == 0;
+	bool is_new = key_row->serial == 0, is_named = false;
 	struct pin_row old = { 0 };
 	struct pin pin;
 	int r = key_row->serial
@@ -672,7 +695,10 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 		if (r < 0)
 			goto out_pin;
 		changed_note(txn, cid->bytes, cid->len);
-		r = row_unindex(txn, key_row->serial, &old);
+		r = row_unindex(txn, key_row->serial, head.flags & PIN_ROW_UNREADABLE ? NULL : &pin,
+				&old);
+		is_named = r == 1;
+		head.name = is_named ? old.name : 0;
 	}
 	if (r < 0)
 		goto out_pin;
@@ -680,7 +706,7 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 	if (head.flags & PIN_ROW_UNREADABLE)
 		r = status_del(txn, key_row->serial);
 	else
-		r = row_index(txn, key_row->serial, is_new, &pin, &head, rank);
+		r = row_index(txn, key_row->serial, is_new, is_named ? NULL : &pin, &head, rank);
 	if (r < 0)
 		goto out_pin;
 	pin_row_date(&head, is_new ? NULL : &old, false, clock_now_ns());
@@ -733,7 +759,7 @@ static int row_delete(struct store_txn *txn, uint64_t serial)
 		if (r < 0)
 			return r;
 	}
-	r = row_unindex(txn, serial, &row);
+	r = row_unindex(txn, serial, NULL, &row);
 	return r < 0 ? r : pin_row_erase(txn, serial);
 }
 

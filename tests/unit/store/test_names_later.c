@@ -19,9 +19,10 @@ static void name_of(unsigned number, char out[16])
 	snprintf(out, 16, "name %u", number);
 }
 
-/* Stores pin @i; returns its serial. */
+/* Stores pin @i, which differs from the stored one even if the name stays; returns its serial. */
 static uint64_t set(struct store_txn *t, unsigned i, unsigned name)
 {
+	static uint64_t changes;
 	char text[16];
 	uint64_t serial;
 	struct pin p;
@@ -29,6 +30,7 @@ static uint64_t set(struct store_txn *t, unsigned i, unsigned name)
 	name_of(name, text);
 	pin_init(&p);
 	store_fix_pin(&p, i, text);
+	p.shard_size = ++changes;
 	serial = store_fix_set(t, &p, 1);
 	pin_deinit(&p);
 	return serial;
