@@ -132,6 +132,11 @@ bool pin_equal_but_time(const struct pin *a, const struct pin *b)
 	struct buf bytes[2] = { 0 };
 	bool equal = true;
 
+	/* Most changes need no encoding. Two expiries below 1 can both mean "never". */
+	if ((a->expire_at != b->expire_at && (a->expire_at > 0 || b->expire_at > 0)) ||
+	    a->replication_max != b->replication_max || a->name.n != b->name.n ||
+	    a->n_metadata != b->n_metadata)
+		return false;
 	for (int i = 0; i < 2; i++) {
 		pins[i].timestamp = PIN_TIME_UNSET;
 		equal &= pin_pb_encode(&pins[i], &bytes[i]) == 0;

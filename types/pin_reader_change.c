@@ -230,7 +230,7 @@ struct change_line {
 static int split_line(const struct pin_reader *reader, struct pin_text text,
 		      struct change_line *ret, struct err *e)
 {
-	bool is_certain, has_options;
+	bool is_signed, has_options;
 	int r;
 
 	ret->start = text.p;
@@ -246,14 +246,17 @@ static int split_line(const struct pin_reader *reader, struct pin_text text,
 	if (r != 0)
 		return r;
 	has_options = ret->mark ? text_begins(&text, "{") : is_options(text);
-	/* Other lines can have a name before their CID. */
-	is_certain = ret->mark == '+' || ret->mark == '-' ||
-		     (has_options && text.p[text.n - 1] == '}' && is_plain_cid(ret->word));
-	if (!is_certain && !has_options && !ret->if_pinned && !has(text, "="))
+	is_signed = ret->mark == '+' || ret->mark == '-';
+	if (!is_signed && !has_options && !ret->if_pinned && !has(text, "="))
 		return 0;
-	if (cid_text_parse(ret->word.p, ret->word.n, &ret->cid, is_certain ? e : NULL) < 0)
-		return is_certain ? -EINVAL : 0;
-	if (is_certain || has_options || ret->if_pinned)
+	if (cid_text_parse(ret->word.p, ret->word.n, &ret->cid, NULL) < 0) {
+		/* Other lines can have a name before their CID. */
+		const bool is_typo = is_signed || (has_options && text.p[text.n - 1] == '}' &&
+						   is_plain_cid(ret->word));
+
+		return is_typo ? cid_text_parse(ret->word.p, ret->word.n, &ret->cid, e) : 0;
+	}
+	if (is_signed || has_options || ret->if_pinned)
 		return 1;
 	return reader->is_batch && !ret->mark ? refuse_assignment(&ret->cid, text, e) : 0;
 }

@@ -252,6 +252,39 @@ row_many_full() {
 	in_full=$now
 }
 
+# timed_batch FILE: prints the seconds that the batch takes in a peer that has just imported the dump.
+timed_batch() {
+	ours_stop
+	ours_init edits
+	ours_start edits
+	timed ours_import >/dev/null
+	sync -f "$work"
+	timed cp "$1" "$work/m/batch"
+}
+
+# A tenth of the pins gets an expiry, or as many new pins with that expiry are added.
+row_edits() {
+	local added=() edited=() i n=$((pins / 10)) options='{"expire_at":"2100-01-01T00:00:00Z"}'
+	jq -r .cid "$work/dump" >"$work/cids"
+	shuf -n "$n" --random-source="$work/dump" "$work/cids" | sed "s/\$/ $options/" >"$work/edits.txt"
+	"$bench_gen" $((pins + n)) | jq -r .cid | grep -vxFf "$work/cids" |
+		shuf --random-source="$work/dump" | sed "s/.*/+& $options/" >"$work/new.txt"
+	for ((i = 0; i < rounds; i++)); do
+		added+=("$(timed_batch "$work/new.txt")")
+		ours_has $((pins + n))
+		edited+=("$(timed_batch "$work/edits.txt")")
+		ours_has "$pins"
+		[ "$(grep -c '"expire_at":"2100' "$work/m/state/export")" = "$n" ]
+	done
+	ours_stop
+	rm -r "${work:?}"/{edits,edits.txt,new.txt,cids}
+	table_row "edit $n pins: \`CID {options}\` in \`batch\`" \
+		"pinning as many new ones $(short "$(median "${added[@]}")") s" \
+		"$(short "$(median "${edited[@]}")") s" \
+		"$(short "$(calc "$(median "${edited[@]}") / $(median "${added[@]}")")")x" "≤ 1.5x" \
+		"$(median "${edited[@]}") <= 1.5 * $(median "${added[@]}")"
+}
+
 # ---- rsync ----
 
 row_rsync() {

@@ -94,6 +94,7 @@ size_t batch_changes(const struct batch *batch)
 /* Appends bytes to @out that are equal for entries that make the same change. */
 static int encode_entry(const struct pin_reader *reader, const struct pin *pin, struct buf *out)
 {
+	const unsigned named[] = { reader->keys.given | PIN_KEY_CID, reader->keys.labels };
 	struct pin same = *pin;
 	int r;
 
@@ -107,7 +108,7 @@ static int encode_entry(const struct pin_reader *reader, const struct pin *pin, 
 	if (r < 0 || reader->entry != PIN_ENTRY_EDIT)
 		return r;
 	/* The protobuf lacks the options that an edit resets, and the peers that it names. */
-	r = buf_printf(out, "%u %d", reader->keys.given | PIN_KEY_CID, (int)reader->keys.labels);
+	r = buf_append(out, named, sizeof(named));
 	for (size_t i = 0; r == 0 && i < pin->n_user_allocations; i++)
 		r = buf_append(out, pin->user_allocations[i].bytes, pin->user_allocations[i].len);
 	return r;

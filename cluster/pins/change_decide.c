@@ -40,7 +40,7 @@ static int note_change(struct cluster_change *change, const struct pin *before,
 	/* In the audit, a large batch has one line in total, which names a dump. */
 	if (change->source.next)
 		return after ? 0 : note_removed_of_many(change, before);
-	r = pin_json_change(before, after, &change->audit);
+	r = change->check ? 0 : pin_json_change(before, after, &change->audit);
 	if (r == 0 && !after)
 		r = pin_json_line(before, &change->removed);
 	return r == 0 && !after ? buf_byte(&change->removed, '\n') : r;
@@ -157,6 +157,8 @@ static int decide_pin(const struct store_txn *txn, struct cluster_change *change
 	else
 		r = pinning_decide(txn, opt->config, change->candidates, item, stored, &next, e);
 	change->kept += r >= 0 && item->adds && added_refused(item, r == 1 ? &next : stored) != 0;
+	if (r == -ENOENT && item->keys.is_edit && !cid_defined(&stored->cid))
+		r = refuse_absent(item, e);
 	if (r == -ENOSPC && opt->config->follower_mode)
 		r = err_set(e, -EROFS, CHANGE_FOLLOWER);
 	if (r == 1 && !is_given) {
@@ -225,11 +227,8 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 	if (item->as_it_was && item->serial != 0 &&
 	    !latest_may_return(change->rq.cluster->latest, &item->pin.cid, item->serial))
 		return 0;
-	if ((item->reverts || item->keys.is_edit || (item->replaces && item->if_pinned)) &&
-	    !item->is_part)
+	if ((item->reverts || (item->replaces && item->if_pinned)) && !item->is_part)
 		r = changed_since(txn, item);
-	if (r == 1 && item->keys.is_edit && !item->if_pinned)
-		return refuse_absent(item, e);
 	change->skipped += r == 1;
 	if (r == 1 && change->whole)
 		return err_set(e, -ESTALE,

@@ -27,7 +27,7 @@ struct cluster_item;
  * false for stored->cid.
  *
  * Returns 1 if the caller is to store @ret, 0 if nothing changes, or a negative errno with the
- * reason in @e. */
+ * reason in @e. An edit of an absent pin returns -ENOENT without a reason. */
 int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg,
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
