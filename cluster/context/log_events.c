@@ -9,12 +9,12 @@
 #include "util/quote.h"
 #include "util/rfc3339.h"
 
-static int log_events_begin(struct buf *line)
+static int log_events_begin(struct buf *line, int64_t time_ns)
 {
 	int r = buf_str(line, "{\"time\":\"");
 
 	if (r == 0)
-		r = rfc3339_format_ns(line, clock_now_ns());
+		r = rfc3339_format_ns(line, time_ns);
 	return r < 0 ? r : buf_byte(line, '"');
 }
 
@@ -72,12 +72,12 @@ static int add_origin(const struct cluster *cluster, struct buf *line,
 			  peerid_text(who ? &who->peer : &cluster->opt.self).s);
 }
 
-void audit_line(struct cluster *cluster, const struct cluster_who *who, const char *what,
-		const char *more, int status, const char *reason)
+static void audit_line_at(struct cluster *cluster, int64_t time_ns, const struct cluster_who *who,
+			  const char *what, const char *more, int status, const char *reason)
 {
 	struct buf line = BUF_INIT(0);
 
-	if (log_events_begin(&line) < 0 || json_print(&line, ",\"op\":%s", what) < 0 ||
+	if (log_events_begin(&line, time_ns) < 0 || json_print(&line, ",\"op\":%s", what) < 0 ||
 	    add_origin(cluster, &line, who) < 0)
 		goto out;
 	if (more && buf_printf(&line, ",%s", more) < 0)
@@ -92,17 +92,24 @@ out:
 	buf_deinit(&line);
 }
 
+void audit_line(struct cluster *cluster, const struct cluster_who *who, const char *what,
+		const char *more, int status, const char *reason)
+{
+	audit_line_at(cluster, clock_now_ns(), who, what, more, status, reason);
+}
+
 struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
 			       const char *what, struct buf *more, int status, const char *reason)
 {
 	char *line = (char *)more->data, *end = line + more->len, *next;
+	const int64_t now_ns = clock_now_ns();
 	struct audit_place ret;
 	int64_t mtime_ns;
 
 	journal_range(cluster->audit, &ret.start, &ret.from, &mtime_ns);
 	for (; line < end && (next = memchr(line, '\n', (size_t)(end - line))); line = next + 1) {
 		*next = '\0';
-		audit_line(cluster, who, what, line, status, reason);
+		audit_line_at(cluster, now_ns, who, what, line, status, reason);
 	}
 	journal_range(cluster->audit, &ret.start, &ret.to, &mtime_ns);
 	return ret;
@@ -151,7 +158,7 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s)
 void event_line(struct cluster *cluster, const char *event, const char *more, ...)
 {
 	struct buf line = BUF_INIT(0);
-	int r = log_events_begin(&line);
+	int r = log_events_begin(&line, clock_now_ns());
 	va_list ap;
 
 	if (r == 0)

@@ -31,9 +31,9 @@ struct audit_place {
 	uint64_t start, from, to;
 };
 
-/* Calls audit_line once for each line of text in @more. Each such line contains JSON members, such
- * as "key":"value", and ends with a newline. The newlines in @more are overwritten. Returns the
- * location of the new lines in the audit log. */
+/* Like audit_line for each line of text in @more, but all get the same time, by which users select
+ * the lines of one request. Each line of @more contains JSON members, such as "key":"value", and
+ * ends with a newline, which is overwritten. Returns the location of the new lines in the log. */
 struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
 			       const char *what, struct buf *more, int status, const char *reason);
 
