@@ -157,6 +157,30 @@ settled() {
 	done
 }
 
+# edited_in ROUND: prints how many pins have the label of that round, and still have their name and their other label.
+edited_in() {
+	grep '"name":"kept"' "$M/state/export" | grep '"owner":"sales"' | grep -c "\"round\":\"$1\"" || true
+}
+
+@test "after SIGKILL during a large batch of edits, all or none are made, and the pins keep their other options" {
+	local last=0
+	dump_lines 6000 | cids >"$BATS_TEST_TMPDIR/cids"
+	sed 's/.*/+& {"name":"kept","metadata":{"owner":"sales","round":"0"}}/' "$BATS_TEST_TMPDIR/cids" \
+		>"$BATS_TEST_TMPDIR/batch"
+	cp "$BATS_TEST_TMPDIR/batch" "$M/batch"
+	for round in $(seq "$rounds"); do
+		sed "s/\$/ {\"metadata\":{\"round\":\"$round\"}}/" "$BATS_TEST_TMPDIR/cids" >"$BATS_TEST_TMPDIR/batch"
+		cp "$BATS_TEST_TMPDIR/batch" "$M/batch" 2>/dev/null 3>&- &
+		crash 300 $!
+		wait_for 10 settled "$round"
+		if [ "$wrote" -eq 0 ] || [ "$(edited_in "$round")" -gt 0 ]; then
+			last=$round
+		fi
+		[ "$(edited_in "$last")" -eq 6000 ]
+		[ "$(find "$M/by-name/kept" -mindepth 1 | wc -l)" -eq 6000 ]
+	done
+}
+
 @test "after SIGKILL the last written document is complete" {
 	cid=$(cid_of whole)
 	for round in $(seq "$rounds"); do

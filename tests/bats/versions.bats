@@ -288,6 +288,31 @@ within_an_hour() {
 	[ "$(cat "$F/merged-edited/file")" = $'edited\nmore' ]
 }
 
+@test "the method add names the folder that it leaves deleted, with a way back that works" {
+	local name version
+	for name in changed deleted renamed forgotten; do
+		save "$name" "$name"
+	done
+	sed '1i {"import":{"method":"add"}}' "$M/state/export" >"$D/dump"
+	save changed later
+	mv "$F/renamed" "$F/new name"
+	rm -r "$F/deleted" "$F/forgotten"
+	sync "$F/"
+	wait_for 20 is_stored
+	rm -r "$F/forgotten~versions"
+
+	import_dump "$D/dump"
+	jq -e '.added == 1 and .folders_expired == ["forgotten"]' "$M/state/import.result"
+	grep 'deleted folders: deleted; .* mv files/NAME~versions/TIME files/NAME' "$M/state/import.result"
+	wait_for 5 grep -x forgotten "$F/forgotten/text"
+	[ "$(ls "$F")" = $'changed\nforgotten\nnew name' ]
+	grep -x later "$F/changed/text"
+
+	version=$(find "$F/deleted~versions" -mindepth 1 -maxdepth 1 | sort | tail -n 1)
+	mv "$version" "$F/deleted"
+	grep -x deleted "$F/deleted/text"
+}
+
 @test "an import keeps the folders that it displaces, their earlier versions and unstored changes" {
 	save doc first
 	cp "$M/state/export" "$D/dump"
