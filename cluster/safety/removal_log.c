@@ -24,7 +24,8 @@
 #define PIECE_BYTES (256u << 10) /* bytes of the log that are read at once */
 #define AUTHOR_MAX 256
 
-#define USE_THE_DUMP "merge a dump from backups/, see docs/pins.md#restore-without-removing-pins"
+#define USE_THE_DUMP                                                                               \
+	"add the pins of a dump in backups/, see docs/pins.md#restore-without-removing-pins"
 
 struct removal_log {
 	struct journal *journal; /* lines of the form TIME, tab, AUTHOR, tab, PIN */

@@ -60,6 +60,8 @@ static const char readme[] =
     "  by name            ls by-name/NAME\n"
     "  status             cat status/CID.json; ls status/by/error; cat status/errors\n"
     "  try again          echo 1 > status/CID.json\n"
+    "  add missing pins   echo '{\"import\":{\"method\":\"add\"}}' | cat - ~/pins.json \\\n"
+    "                     > state/import               (changes no other pin)\n"
     "  test a saved list  cp ~/pins.json state/check; cat state/check.result\n"
     "  did it import      cat state/import.result      (cp can hide a failure)\n"
     "  reset the machine  rm -r state                  (backups/ keeps the pin list)\n"

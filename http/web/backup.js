@@ -151,7 +151,7 @@ async function additionOffer(source, options, close) {
 
 	return !report?.added ? null : [
 		element('h3', {}, 'Add what is missing'),
-		element('p', {}, `The cluster lacks ${count(report.added, 'pin')} of this list. Adding them changes and removes no other pin.`),
+		element('p', {}, `The cluster lacks ${count(report.added, 'pin')} of this list. No other pin is changed or removed.`),
 		namesOf('added', report.added, report.named.added),
 		report.warning ? element('p', { class: 'warning' }, report.warning) : null,
 		element('div', { class: 'row' }, restoreButton('Add the missing pins', 'primary', query, options, report, close)),

@@ -42,6 +42,12 @@ has_option() {
 		at alice "echo '$1' >pins/\$CID.json; jq -e '$2' pins/\$CID.json"
 }
 
+# has_edit OPTIONS FILTER: like has_option, for a row of the table of edits.
+has_edit() {
+	grep -F "| \`$1\` |" "$project/docs/pins.md" &&
+		at alice "echo \$CID '$1' >batch; jq -e '$2' pins/\$CID.json"
+}
+
 # type_with_last_time TEXT: runs the commands up to the next one with the text. That one gets, as $TIME, the last time
 # that the command before it has printed.
 type_with_last_time() {
@@ -118,21 +124,31 @@ type_with_last_time() {
 	type_until new.csv
 	at alice 'echo 1 >"status/$CID.json"'
 
-	stage "the table adds two pins, of which the batch removes one, and the clean-up is allowed"
-	type_until 'cp ~/pinfs/state/export'
-	prints alice 'cat files/two; echo; cat state/allow' $'two\n5000'
+	stage "the table adds two pins, and the edits keep the name of a pin"
+	type_until selected.json
+	at alice 'jq -e ".name == \"report\" and (.expire_at | fromdate) > now + 364 * 86400" pins/$CID.json'
+	has_edit '{"expire_at":"2100-01-01T00:00:00Z"}' '.expire_at[:4] == "2100"'
+	has_edit '{"expire_at":null}' '.expire_at[:4] == "0001"'
+	has_edit '{"metadata":{"plan":"pro"}}' '.metadata.plan == "pro"'
+	has_edit '{"metadata":{"plan":null}}' '.metadata == null and .name == "report"'
 
-	stage "the import brings back a pin, and sets a folder back"
+	stage "one owner's pins get one copy, those of the other are removed, and the clean-up is allowed"
+	type_until 'cp ~/pinfs/state/export'
+	at alice "jq -e '.replication_factor_max == 1 and .name == \"one\"' pins/bafkqaa3pnzsq.json"
+	prints alice 'cat files/one; echo; cat state/allow' $'one\n5000'
+
+	stage "the changes since the dump are listed, and the method add brings back only the missing pin"
 	at alice 'mkdir files/photos; echo old >files/photos/file; sync files/'
 	type_next
-	at alice 'rm "pins/$CID.json"; echo new >files/photos/file; sync files/'
-	type_until merge
-	wait_for 30 prints alice 'cat files/report files/photos/file' $'Annual report\nold'
+	at alice 'rm pins/bafkqaa3pnzsq.json; echo {} >pins/bafkqaaa.json; echo $CID "{\"meta-a\":1}" >batch'
+	type_until state/check
+	at alice 'test -e pins/bafkqaa3pnzsq.json; rm pins/bafkqaaa.json; jq -e .metadata.a pins/$CID.json'
 
-	stage "the merge brings back a pin, and keeps a newer one"
-	at alice 'rm "pins/$CID.json"; echo {} >pins/bafkqaaa.json'
+	stage "the import brings back a pin, and sets a folder back"
+	at alice 'rm "pins/$CID.json"; echo new >files/photos/file; sync files/'
 	type_until 'rm -r'
-	at alice 'test -e "pins/$CID.json" -a -e pins/bafkqaaa.json; sort state/export >~/before-reset'
+	wait_for 30 prints alice 'cat files/report files/photos/file' $'Annual report\nold'
+	at alice 'sort state/export >~/before-reset'
 
 	stage "the reset empties a machine that is alone, and the last dump undoes it"
 	type_until state/removed
@@ -141,8 +157,22 @@ type_with_last_time() {
 
 	stage "a removed pin returns with its options"
 	at alice 'cp state/removed batch; cp "pins/$CID.json" ~/removed.json; rm "pins/$CID.json"'
-	type_until backups/
+	type_until selected.json
 	at alice 'cmp "pins/$CID.json" ~/removed.json'
+
+	stage "an edit is undone by the selected pins, by the audit, and by the backup of a large batch"
+	type_next
+	at alice 'grep bafkqaa3pnzsq state/export | cmp - ~/selected.json'
+	batch_lines 4096 | sed 's/^+/-=/' | cat "$(home alice)/edits.txt" - >"$(home alice)/large.txt"
+	printf '%s {"expire_in":"1d"}\n' bafkqaa3pnzsq "$(at alice 'echo $CID')" >"$(home alice)/small.txt"
+	at alice 'cp ~/large.txt batch; cp state/export ~/between; cp ~/small.txt batch'
+	type_until '$TIME'
+	at alice "$(awk 'NR == 2 { print "SAVED=" $5 } NR == 3 { print "TIME=" $2 }' <<<"$printed")"
+	type_until '$SAVED'
+	at alice 'cmp state/export ~/between'
+	fails at alice 'grep bafkqaa3pnzsq state/export | cmp - ~/selected.json'
+	type_until 'ls ~/pinfs/backups/'
+	at alice 'grep bafkqaa3pnzsq state/export | cmp - ~/selected.json'
 
 	stage "the last list in backups/ undoes a reset"
 	at alice 'sort state/export >~/before-reset; rm -r state; SAVED=$(ls backups/ | tail -n 1)'
