@@ -62,7 +62,8 @@ int peer_names_read(const char *data_folder,
  * thread. */
 int peer_names_new(struct cluster *cluster);
 
-/* Learns names from new pings, and saves them. Called each second on the loop's thread. */
+/* Learns names from new pings, and saves them. Called each second and at shutdown, on the loop's
+ * thread. */
 void peer_names_tick(struct cluster *cluster);
 
 /* Frees cluster.peer_names, which may be NULL. Runs on the loop's thread. */

@@ -92,3 +92,20 @@ holders() {
 	echo host5 >"$(mnt 4)/peers/remove"
 	wait_for 20 jq -e '.peerset | length == 1' "$(mnt 4)/state/info.json"
 }
+
+@test "the name of a peer that has joined just before a stop is still known at the next start" {
+	local n
+	for n in 7 8; do
+		host_add "$n"
+		ours_init "$n"
+	done
+	peers_know 8 7
+	ours_start 7
+	ours_start 8
+	wait_for 20 test -e "$(mnt 7)/peers/host8.json"
+	pinfs_stop "$(mnt 7)"
+	pinfs_stop "$(mnt 8)"
+	ours_start 7
+	echo host8 >"$(mnt 7)/peers/remove"
+	removed 7 8
+}
