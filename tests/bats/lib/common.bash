@@ -290,6 +290,8 @@ stop_pid() {
 	alive "$1" || return 0
 	kill -TERM "$1"
 	wait_for 12 gone "$1" && return 0
+	# With the address sanitizer of gcc 12, the child that libfuse forks can inherit a held lock. It would keep the ports.
+	pkill -KILL -P "$1" || true
 	kill -KILL "$1" || true
 	poll 5 gone "$1" || true
 	return 1
