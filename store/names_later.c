@@ -31,6 +31,11 @@ void names_postpone(struct store_txn *txn, uint64_t serial)
 		info->names_after = serial - 1;
 }
 
+bool names_may_be_postponed(const struct store_txn *txn, uint64_t serial, uint64_t name)
+{
+	return name == 0 && txn->info.names_after != 0 && serial > txn->info.names_after;
+}
+
 void names_note(struct store *store, const struct store_info *info)
 {
 	if (atomic_exchange(&store->names_after, info->names_after) != info->names_after)

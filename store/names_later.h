@@ -53,6 +53,10 @@ struct later_names {
 /* Records that the name of the new pin with @serial still has to be indexed. */
 void names_postpone(struct store_txn *txn, uint64_t serial);
 
+/* Returns whether the index may still lack the row @serial, whose head has the name number @name.
+ * Unlike the other functions, any thread may call this one. */
+bool names_may_be_postponed(const struct store_txn *txn, uint64_t serial, uint64_t name);
+
 /* Updates the schedule of indexing from @info, the counters that were just committed. It is called
  * after each commit. */
 void names_note(struct store *store, const struct store_info *info);

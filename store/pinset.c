@@ -508,14 +508,13 @@ static int row_unname(struct store_txn *txn, const struct pin_row *row)
 static int keeps_name(const struct store_txn *txn, const struct pin_row *row,
 		      const struct pin *next)
 {
-	const uint64_t names_after = store_info(txn)->names_after;
 	struct pin before;
 	int r;
 
-	if (row->name == 0 && names_after != 0 && row->serial > names_after)
+	if (names_may_be_postponed(txn, row->serial, row->name))
 		return 0;
 	pin_init(&before);
-	r = pin_pb_decode(row->value, row->value_len, &before, NULL);
+	r = pinset_decode(row, &before, NULL);
 	if (r == 0)
 		r = pin_text_compare(&before.name, &next->name) == 0;
 	pin_deinit(&before);

@@ -15,8 +15,7 @@ static int find_name(const struct store_txn *txn, const struct stored_row *row)
 	MDB_val val;
 	int n, r;
 
-	if (row->head.name == 0 && txn->info.names_after != 0 &&
-	    row->serial > txn->info.names_after)
+	if (names_may_be_postponed(txn, row->serial, row->head.name))
 		return 0;
 	n = row_check_folder(row, folder);
 	r = n < 0 ? n : names_find(txn, folder, (size_t)n, &number);
