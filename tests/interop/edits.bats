@@ -55,10 +55,6 @@ go_shows() {
 	rest 2 "allocations/$cid" | jq -e "$1"
 }
 
-same_pins() {
-	cmp "$(mnt 1)/state/export" "$(mnt 2)/state/export"
-}
-
 # follows_the_model crdt|raft
 follows_the_model() {
 	start_both "$1"
@@ -92,16 +88,16 @@ set_labels() {
 	stage "a large edit on the follower"
 	dump_lines 5000 | cids >"$BATS_TEST_TMPDIR/cids"
 	write_to 1 "$(sed 's/$/ many/' "$BATS_TEST_TMPDIR/cids")"
-	wait_for 30 same_pins
+	wait_for 30 agree 1 2
 	write_to 2 "$(sed 's/$/ {"expire_at":"2099-01-01T00:00:00Z"}/' "$BATS_TEST_TMPDIR/cids")"
-	wait_for 30 same_pins
+	wait_for 30 agree 1 2
 	[ "$(grep -c '"name":"many".*"expire_at":"2099' "$(mnt 1)/state/export")" = 5000 ]
 
 	stage "the method add brings back a pin, and keeps a renewal"
 	sed '1i {"import":{"method":"add"}}' "$(mnt 2)/state/export" >"$BATS_TEST_TMPDIR/dump"
 	write_to 2 "-$cid" "$(head -n 1 "$BATS_TEST_TMPDIR/cids")"' {"expire_at":"2101-01-01T00:00:00Z"}'
-	cp "$BATS_TEST_TMPDIR/dump" "$(mnt 2)/state/import"
-	wait_for 30 same_pins
+	import_dump "$BATS_TEST_TMPDIR/dump" "$(mnt 2)"
+	wait_for 30 agree 1 2
 	shows 1 '(.metadata | length) == 42'
 	[ "$(grep -c '"expire_at":"2101' "$(mnt 1)/state/export")" = 1 ]
 }
@@ -112,7 +108,7 @@ set_labels() {
 	write_to 1 "$cid"' {"expire_at":null}'
 	write_to 2 "$cid"' {"metadata":{"plan":"pro"}}'
 	host_plug 2
-	wait_for 60 same_pins
+	wait_for 60 agree 1 2
 	shows 1 '.name == "site" and ([.expire_at[:4], .metadata.plan] | IN(["0001", "free"], ["2100", "pro"]))'
 }
 
