@@ -24,6 +24,10 @@ struct repins {
 	struct list removals;
 	struct repin *running;              /* The current pass, or NULL. */
 	struct confirm_times leaving_times; /* for replicas_scan.leaving of all passes */
+	/* The request of an automatic pass has not ended. It outlasts its pass while this peer asks
+	 * to leave the raft cluster. There is at most one, because the leader answers only the last
+	 * request to remove a peer: an earlier one would be sent again after a refusal. */
+	bool has_own_request;
 	/* repin_expect_members has run, at the first tick or for an earlier removal. */
 	bool is_begun;
 	/* A new pass should start as soon as the pause between passes is over (@rest_ms). */

@@ -251,3 +251,52 @@ TEST_WITH(a_pin_of_all_peers_that_only_one_has_keeps_it_in_the_peerset, setup, t
 		uv_run(&f->store.loop, UV_RUN_ONCE);
 	f->engine.base.ops = &rehearsing_ops;
 }
+
+static struct consensus_peer *last_removal;
+static unsigned n_removals;
+
+static void hold_removal(struct consensus *consensus, struct consensus_peer *removal)
+{
+	last_removal = removal;
+	n_removals++;
+}
+
+static void refuse_last_removal(void)
+{
+	last_removal->done(last_removal, err_set(&last_removal->error, -EHOSTUNREACH,
+						 "the removal would leave no majority"));
+}
+
+/* Runs at most one automatic pass, without waiting for the pause between passes. */
+static void run_next_pass(struct fix *f)
+{
+	f->cluster->repins->rest_ms = 0;
+	repin_tick(f->cluster);
+	while (f->cluster->repins->running)
+		uv_run(&f->store.loop, UV_RUN_ONCE);
+}
+
+/* The leader answers only the last request. An earlier one would outlast the refusal, and remove
+ * the peer when it is back in service. */
+TEST_WITH(a_peer_asks_to_leave_again_only_after_the_answer, setup, teardown)
+{
+	struct consensus_ops raft = rehearsing_ops;
+	struct fix *f = *state;
+
+	raft.remove = hold_removal;
+	raft.members = members_of;
+	n_members = 2;
+	n_removals = 0;
+	open_cluster(f);
+	see_peers(f, 2);
+	decommission_self(f);
+	f->engine.base.ops = &raft;
+	run_next_pass(f);
+	run_next_pass(f);
+	assert_int_equal(1, n_removals);
+	refuse_last_removal();
+	run_next_pass(f);
+	assert_int_equal(2, n_removals);
+	refuse_last_removal();
+	f->engine.base.ops = &rehearsing_ops;
+}
