@@ -305,6 +305,11 @@ told_name() {
 		'any(.peer == $peer and .name == $name and .earlier_version == $earlier)' "$(mnt 3)/status/errors"
 }
 
+# save_errors FILE: copies status/errors of host 3 to FILE, and fails if it is empty.
+save_errors() {
+	cat "$(mnt 3)/status/errors" >"$1" && [ -s "$1" ]
+}
+
 @test "errors has the lines of all members, and is empty without errors" {
 	errors=$(mnt 3)/status/errors
 	wait_for 20 fails test -s "$errors"
@@ -320,9 +325,12 @@ told_name() {
 	jq -n '{name: "broken", metadata: {replaced: (now | todate)}, expire_at: (now + 3600 | todate)}' >"$(mnt 3)/pins/$cid.json"
 	wait_for 20 told_name 1 broken true
 	wait_for 20 told_error 1 "$cid"
-	test -s "$errors"
+	# A pin is not in error while its holder tries it again, so each read can find the file empty.
+	wait_for 20 test -s "$errors"
+	lines=$BATS_TEST_TMPDIR/lines
+	wait_for 20 save_errors "$lines"
 	grep -F "$cid" "$(mnt 3)/status/missing" | grep -F "$(peer_id 1)"
-	jq -se 'all(.[:-1][]; .cid) and (.[-1] | .shown == .pins_in_error and (.answered | length) == 3)' "$errors"
+	jq -se 'all(.[:-1][]; .cid) and (.[-1] | .shown == .pins_in_error and (.answered | length) == 3)' "$lines"
 	rm "$(mnt 3)/pins/$cid.json"
 	wait_for 20 fails test -s "$errors"
 }

@@ -298,6 +298,10 @@ remove_host() {
 
 	stage "a second reachable member takes over"
 	raft_join 2 1
+	for n in 3 4; do # They learn its address from host 1.
+		wait_for 20 is_connected "$n" 2
+		wait_for 20 fails relay_of "$n" 2
+	done
 	wait_for 60 remove_host 3 1
 	wait_for 30 is_blank 1
 	pinfs_stop "$(mnt 1)"
