@@ -327,10 +327,10 @@ save_errors() {
 	wait_for 20 told_error 1 "$cid"
 	# A pin is not in error while its holder tries it again, so each read can find the file empty.
 	wait_for 20 test -s "$errors"
-	lines=$BATS_TEST_TMPDIR/lines
-	wait_for 20 save_errors "$lines"
+	saved=$BATS_TEST_TMPDIR/saved
+	wait_for 20 save_errors "$saved"
 	grep -F "$cid" "$(mnt 3)/status/missing" | grep -F "$(peer_id 1)"
-	jq -se 'all(.[:-1][]; .cid) and (.[-1] | .shown == .pins_in_error and (.answered | length) == 3)' "$lines"
+	jq -se 'all(.[:-1][]; .cid) and (.[-1] | .shown == .pins_in_error and (.answered | length) == 3)' "$saved"
 	rm "$(mnt 3)/pins/$cid.json"
 	wait_for 20 fails test -s "$errors"
 }

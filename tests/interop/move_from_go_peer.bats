@@ -93,8 +93,12 @@ restart_ours() {
 			>"$document"
 		"$program" "$document" "$(mnt 2)/pins/$everywhere.json"
 		allocated_to "$everywhere" 2 1
-		wait_for 20 kubo_pins 1 "$everywhere"
-		stays 8 kubo_pins 1 "$everywhere"
+		if [ "$program" = cp ]; then
+			stays 8 kubo_pins 1 "$everywhere"
+		else # The Go peer unpins when it applies the removal, which can be after the new pin, and pins again.
+			wait_for 20 grep -F "pin removed: $everywhere" "$BATS_FILE_TMPDIR/go1.log"
+			wait_for 30 stays 8 kubo_pins 1 "$everywhere"
+		fi
 	done
 }
 
