@@ -200,14 +200,23 @@ static size_t members_of(struct consensus *c, struct peerid *ret, size_t max)
 	return n_members;
 }
 
-TEST_WITH(a_peer_that_cannot_pin_stays_in_the_peerset, setup, teardown)
+/* Returns an engine whose peerset has the peers 1 to @count, and which removes with @on_remove. */
+static struct consensus_ops raft_of(size_t count,
+				    void (*on_remove)(struct consensus *, struct consensus_peer *))
 {
 	struct consensus_ops raft = rehearsing_ops;
+
+	raft.remove = on_remove;
+	raft.members = members_of;
+	n_members = count;
+	return raft;
+}
+
+TEST_WITH(a_peer_that_cannot_pin_stays_in_the_peerset, setup, teardown)
+{
+	const struct consensus_ops raft = raft_of(1, remove_member);
 	struct fix *f = *state;
 
-	raft.remove = remove_member;
-	raft.members = members_of;
-	n_members = 1;
 	f->config.replication_factor_min = 1;
 	f->config.pin_recover_interval_ms = HOUR_MS;
 	open_cluster(f);
@@ -222,16 +231,13 @@ TEST_WITH(a_peer_that_cannot_pin_stays_in_the_peerset, setup, teardown)
 /* The others may still be fetching it. */
 TEST_WITH(a_pin_of_all_peers_that_only_one_has_keeps_it_in_the_peerset, setup, teardown)
 {
-	struct consensus_ops raft = rehearsing_ops;
+	const struct consensus_ops raft = raft_of(2, remove_member);
 	struct status_row status = { .status = STATUS_PINNED };
 	struct pin_row row;
 	struct fix *f = *state;
 	struct store_txn *t;
 	struct pin p;
 
-	raft.remove = remove_member;
-	raft.members = members_of;
-	n_members = 2;
 	open_cluster(f);
 	see_peers(f, 2);
 	t = store_fix_write(&f->store);
@@ -245,10 +251,7 @@ TEST_WITH(a_pin_of_all_peers_that_only_one_has_keeps_it_in_the_peerset, setup, t
 	assert_int_equal(0, store_commit(t));
 	decommission_self(f);
 	f->engine.base.ops = &raft;
-	repin_tick(f->cluster);
-	assert_non_null(f->cluster->repins->running);
-	while (f->cluster->repins->running)
-		uv_run(&f->store.loop, UV_RUN_ONCE);
+	assert_true(run_next_pass(f));
 	f->engine.base.ops = &rehearsing_ops;
 }
 
@@ -267,25 +270,13 @@ static void refuse_last_removal(void)
 						 "the removal would leave no majority"));
 }
 
-/* Runs at most one automatic pass, without waiting for the pause between passes. */
-static void run_next_pass(struct fix *f)
-{
-	f->cluster->repins->rest_ms = 0;
-	repin_tick(f->cluster);
-	while (f->cluster->repins->running)
-		uv_run(&f->store.loop, UV_RUN_ONCE);
-}
-
 /* The leader answers only the last request. An earlier one would outlast the refusal, and remove
  * the peer when it is back in service. */
 TEST_WITH(a_peer_asks_to_leave_again_only_after_the_answer, setup, teardown)
 {
-	struct consensus_ops raft = rehearsing_ops;
+	const struct consensus_ops raft = raft_of(2, hold_removal);
 	struct fix *f = *state;
 
-	raft.remove = hold_removal;
-	raft.members = members_of;
-	n_members = 2;
 	n_removals = 0;
 	open_cluster(f);
 	see_peers(f, 2);
