@@ -6,6 +6,7 @@
 #include "store/bulk.h"
 #include "store/internal.h"
 #include "tests/lib/store_fixture.h"
+#include "util/clock.h"
 
 #define MANY 3000
 
@@ -552,6 +553,9 @@ STORE_TEST(a_loaded_pin_has_a_new_time_only_if_it_changes)
 	load_range(f, 0, 2, &counts);
 	for (unsigned i = 0; i < 2; i++)
 		find(f, i, &before[i], true);
+	/* The time of a change is rounded up to 1/8192 s, and two loads can be faster. */
+	while (clock_now_ns() <= before[0].changed_ns + 1)
+		continue;
 	b = begin(f);
 	add_numbered(b, 0, "edited", 0);
 	add_numbered(b, 1, "common", 0);
