@@ -117,7 +117,7 @@ loses_kubo_and_pins() {
 @test "the copy of a Go peer counts by the same rule" {
 	skip_without_go
 	ours_init 1
-	go_init 2
+	go_init 2 '.cluster.pin_recover_interval = "1h"' # A recovery would hide the lost pin.
 	peers_know 1 2
 	go_start 2
 	ours_start 1
