@@ -227,7 +227,7 @@ full_and_not_ready() {
 
 # pin_named NAME: prints the CID of the present pin with this name.
 pin_named() {
-	jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null) | .cid' "$M"/pins/*.json
+	jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null) | .cid' "$M/state/export"
 }
 
 @test "a file in files/ that a full disk has cut short is not stored until it is written again or removed" {

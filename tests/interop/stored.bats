@@ -25,7 +25,7 @@ kubo_end() {
 
 # pins_of NAME [N]: prints the documents of the present pins with this name on host N.
 pins_of() {
-	jq -c --arg name "$1" 'select(.name == $name and .metadata.replaced == null)' "$(mnt "${2:-1}")"/pins/*.json
+	jq -c --arg name "$1" 'select(.name == $name and .metadata.replaced == null)' "$(mnt "${2:-1}")/state/export"
 }
 
 # shows PATH TEXT: whether the file has this text.

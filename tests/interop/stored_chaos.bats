@@ -268,7 +268,7 @@ kubo_same() {
 	while read -r cid name; do
 		kubo_on "$at" "get?arg=$cid" | tar x -C "$D/got"
 		mv "$D/got/$cid" "$D/got/$name"
-	done < <(jq -r 'select(.metadata.replaced == null) | "\(.cid) \(.name)"' "$(mnt "$at")"/pins/*.json)
+	done < <(jq -r 'select(.metadata.replaced == null) | "\(.cid) \(.name)"' "$(mnt "$at")/state/export")
 	same "$D/got"
 }
 
@@ -353,7 +353,7 @@ a_round() {
 	mkdir "$F/doc"
 	echo first >"$F/doc/text"
 	sync "$F/doc"
-	cid=$(jq -r 'select(.name == "doc") | .cid' "$(mnt 1)"/pins/*.json)
+	cid=$(jq -r 'select(.name == "doc") | .cid' "$(mnt 1)/state/export")
 	wait_for 20 ours_has 2 "$cid"
 	power_failure 1
 	host_kubo 1
@@ -398,7 +398,7 @@ fsync_as_writer() {
 	mkdir "$F/away"
 	echo first >"$F/away/text"
 	sync "$F/away"
-	cid=$(jq -r 'select(.name == "away") | .cid' "$(mnt 1)"/pins/*.json)
+	cid=$(jq -r 'select(.name == "away") | .cid' "$(mnt 1)/state/export")
 	jq --arg peer "$(peer_id 2)" '.user_allocations = [$peer] | .allocations = [$peer]' "$(mnt 1)/pins/$cid.json" \
 		>"$BATS_TEST_TMPDIR/$cid.json"
 	cp "$BATS_TEST_TMPDIR/$cid.json" "$(mnt 1)/pins/"
@@ -410,7 +410,7 @@ fsync_as_writer() {
 	start
 	seq 1000 | cmp - "$F/away/text"
 	# The mount may have used its log.
-	cid=$(jq -r 'select(.name == "away" and .metadata.replaced == null) | .cid' "$(mnt 1)"/pins/*.json)
+	cid=$(jq -r 'select(.name == "away" and .metadata.replaced == null) | .cid' "$(mnt 1)/state/export")
 	kubo_on 1 "cat?arg=$cid/text&offline=true" | cmp - <(seq 1000)
 }
 
