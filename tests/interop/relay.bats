@@ -281,6 +281,11 @@ lead_from_behind_nat() {
 	wait_for 10 fails is_connected 4 5
 }
 
+# has_raft_status N M: whether host N has received the raft status of host M.
+has_raft_status() {
+	jq -e .raft.role "$(mnt "$1")/peers/$(peer_id "$2").json"
+}
+
 remove_host() {
 	peer_id "$2" | cat >"$(mnt "$1")/peers/remove"
 }
@@ -290,6 +295,8 @@ remove_host() {
 	use_gnu cat
 	raft_cluster 1 3 4
 	wait_for 20 is_via 3 4 1
+	wait_for 20 has_raft_status 3 4 # It says whom its sender reaches only through a relay.
+	wait_for 20 has_raft_status 4 3
 	for n in 3 1; do
 		refused "No route to host" remove_host "$n" 1
 		why_says "reach each other only through a relay" "$(mnt "$n")"
