@@ -225,11 +225,6 @@ full_and_not_ready() {
 	fails grep "Kubo's disk is full" "$M/health/problems"
 }
 
-# pin_named NAME: prints the CID of the present pin with this name.
-pin_named() {
-	jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null) | .cid' "$M/state/export"
-}
-
 @test "a file in files/ that a full disk has cut short is not stored until it is written again or removed" {
 	skip_without_kubo
 	local docs=$M/files/docs new=$BATS_TEST_TMPDIR/new

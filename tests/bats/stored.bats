@@ -20,7 +20,7 @@ setup() {
 
 # cid_of NAME: the CID of the pin with this name.
 cid_of() {
-	jq -rs --arg name "$1" '.[] | select(.name == $name and .metadata.replaced == null) | .cid' "$M/state/export"
+	pin_named "$1"
 }
 
 # stored NAME FOLDER: the cluster has the folder under this name, and Kubo's copy is complete.

@@ -410,7 +410,7 @@ fsync_as_writer() {
 	start
 	seq 1000 | cmp - "$F/away/text"
 	# The mount may have used its log.
-	cid=$(jq -r 'select(.name == "away" and .metadata.replaced == null) | .cid' "$(mnt 1)/state/export")
+	cid=$(pin_named away "$(mnt 1)")
 	kubo_on 1 "cat?arg=$cid/text&offline=true" | cmp - <(seq 1000)
 }
 

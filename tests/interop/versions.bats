@@ -17,11 +17,6 @@ setup() {
 	D=$BATS_TEST_TMPDIR
 }
 
-# present NAME MNT: prints the CID of the present pin with this name.
-present() {
-	jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null).cid' "$2/state/export"
-}
-
 # shows PATH TEXT: whether the file has this text.
 shows() {
 	[ "$(timeout 5 cat "$1")" = "$2" ]
@@ -36,7 +31,7 @@ share() {
 	mkdir "$SERVER/files/$1"
 	echo first >"$SERVER/files/$1/text"
 	sync "$SERVER/files/$1"
-	first=$(present "$1" "$SERVER")
+	first=$(pin_named "$1" "$SERVER")
 	wait_for 60 is_stored "$SERVER"
 	wait_for 20 status_is "$first" pinned "$LAPTOP"
 }
@@ -55,7 +50,7 @@ change_unseen() {
 	for name in "$@"; do
 		echo "second $name" >"$LAPTOP/files/$name/text"
 		sync "$LAPTOP/files/$name"
-		wait_for 20 ours_has 1 "$(present "$name" "$LAPTOP")"
+		wait_for 20 ours_has 1 "$(pin_named "$name" "$LAPTOP")"
 	done
 	stop_pid "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo1.pid")"

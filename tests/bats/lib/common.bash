@@ -494,6 +494,12 @@ cids() {
 	LC_ALL=C sed 's/.*"cid":"\([^"]*\)".*/\1/'
 }
 
+# pin_named NAME [MOUNT]: prints the CID of the present pin with this name. It reads the dump, since a replaced
+# version can leave pins/ between the listing and the read.
+pin_named() {
+	jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null).cid' "${2:-$M}/state/export"
+}
+
 # batch_lines N [PREFIX]: prints the lines for batch that pin the same CIDs as dump_lines.
 batch_lines() {
 	dump_lines "$@" | cids | sed 's/^/+/'
