@@ -150,7 +150,7 @@ EOF
 	touch "$M/pins/$(cid_of two).json"
 	peer_stop 1
 	typed '$ pinfs --export > pins.json'
-	wait_for 60 typed '$ echo y | ipfs-cluster-service state import pins.json' # it asks, and sometimes crashes
+	typed '$ echo y | ipfs-cluster-service state import pins.json' # it asks for a confirmation
 	go_run 1
 	go_has 1 "$(cid_of two)"
 }

@@ -198,13 +198,13 @@ EOF
 	go_end 1
 	mkdir "$M"
 	placeholder["MOUNTPOINT"]=$M
-	wait_for 60 typed '$ ipfs-cluster-service state export -f pins.json' # it sometimes crashes, see go_dump
+	typed '$ ipfs-cluster-service state export -f pins.json'
 	typed '$ pinfs -o fresh MOUNTPOINT' '$ cp pins.json MOUNTPOINT/state/import'
 	pins_are_those "$(cid_of one)"
 	touch "$M/pins/$(cid_of two).json"
 	typed '$ cp MOUNTPOINT/state/export pins.json'
 	peer_stop 1
-	wait_for 60 typed '$ echo y | ipfs-cluster-service state import pins.json' # it asks for a confirmation
+	typed '$ echo y | ipfs-cluster-service state import pins.json' # it asks for a confirmation
 	go_run 1
 	go_has 1 "$(cid_of two)"
 }

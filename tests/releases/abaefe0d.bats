@@ -75,7 +75,7 @@ EOF
 	wait_for 30 kubo_pins 1 "$cid"
 	typed '$ ipfs-cluster-ctl pin ls | wc -l' 1
 	go_end 1
-	wait_for 60 typed '$ ipfs-cluster-service state export -f pins.json' # it sometimes crashes, see go_dump
+	typed '$ ipfs-cluster-service state export -f pins.json'
 	mkdir "$M"
 	placeholder["FOLDER"]=$C placeholder["MOUNTPOINT"]=$M
 	typed <<'EOF'

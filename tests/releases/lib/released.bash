@@ -105,9 +105,10 @@ typed() {
 	type_patiently "$who" "$command" "$wanted" "${expected%$'\n'}"
 }
 
-# type_patiently WHO COMMAND STATUS OUTPUT: like type_one, but repeats a command whose comment allows it.
+# type_patiently WHO COMMAND STATUS OUTPUT: like type_one, but repeats a command whose comment allows it. It also
+# repeats the "state" commands of the Go program, which sometimes crash: see go_dump.
 type_patiently() {
-	if [[ $2 == *\#*"after a few seconds"* ]]; then
+	if [[ $2 == *\#*"after a few seconds"* || $2 == *"ipfs-cluster-service state "* ]]; then
 		wait_for 60 type_one "$@"
 	else
 		type_one "$@"
