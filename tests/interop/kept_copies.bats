@@ -20,7 +20,7 @@ allocated_to() {
 }
 
 @test "a member that was down does not unpin what others have pinned again meanwhile" {
-	local cid events
+	local cid stopped_at
 	cid=$(kubo_add 2 again)
 	touch "$(mnt 2)/pins/$cid.json"
 	wait_for 20 kubo_pins 1 "$cid"
@@ -28,14 +28,14 @@ allocated_to() {
 	stop_pid "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
 	rm "$(mnt 2)/pins/$cid.json"
 	wait_for 20 fails ours_has 1 "$cid"
-	events=$(wc -l <"$(mnt 2)/events")
 	pinfs_stop "$(mnt 2)"
+	stopped_at=$(date -u +%FT%T.%NZ)
 	touch "$(mnt 1)/pins/$cid.json"
 	host_kubo 2
 	ours_start 2
 	wait_for 30 status_is "$cid" pinned "$(mnt 2)"
 	kubo_pins 2 "$cid"
-	tail -n "+$((events + 1))" "$(mnt 2)/events" >"$BATS_TEST_TMPDIR/events"
+	jq -c --arg since "$stopped_at" 'select(.time > $since)' "$(mnt 2)/events" >"$BATS_TEST_TMPDIR/events"
 	grep "$cid.*pinned" "$BATS_TEST_TMPDIR/events"
 	fails grep "$cid.*unpinn" "$BATS_TEST_TMPDIR/events"
 }
