@@ -227,6 +227,17 @@ typedef void (*kubo_bytes_done)(void *arg, int status, uint64_t bytes, const str
 int kubo_bytes_from(struct kubo *kubo, const struct peerid *node, kubo_bytes_done done, void *arg,
 		    struct kubo_call **ret_call);
 
+/* The most blocks that kubo_wanted_blocks reports. */
+#define KUBO_WANTED_MAX 32
+/* Receives @n @blocks, and none after a failure. The array is valid during the callback. */
+typedef void (*kubo_wanted_done)(void *arg, int status, const struct cid *blocks, size_t n,
+				 const struct err *e);
+
+/* Lists the first blocks that Kubo is waiting for (bitswap/wantlist). Kubo has no fixed order for
+ * them, so repeated calls show different parts of a long list. */
+int kubo_wanted_blocks(struct kubo *kubo, kubo_wanted_done done, void *arg,
+		       struct kubo_call **ret_call);
+
 /* Makes Kubo send one ping to @node. The status does not tell whether it was answered. */
 int kubo_ping(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);

@@ -26,6 +26,8 @@
 #define KUBO_VALUE_MAX (1 << 20)
 /* The largest response of swarm/peers in bytes, enough for about 20 000 connections. */
 #define KUBO_PEERS_MAX (4 << 20)
+/* The largest response of bitswap/wantlist in bytes, enough for about 60 000 blocks. */
+#define KUBO_WANTLIST_MAX (4 << 20)
 /* The largest JSON value in a streamed response, in bytes. Such a value contains one CID. */
 #define KUBO_LINE_MAX (16 << 10)
 /* The largest body of an error response, in bytes. */

@@ -255,6 +255,57 @@ int kubo_bytes_from(struct kubo *kubo, const struct peerid *node, kubo_bytes_don
 	return kubo_call_start(&bytes_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
+/* --- bitswap/wantlist --- */
+
+struct wanted_call {
+	struct kubo_call call;
+	struct cid blocks[KUBO_WANTED_MAX];
+	size_t n;
+	kubo_wanted_done done;
+};
+
+/* {"Keys":[{"/":"bafy..."}]}; null when there are none. */
+static int wanted_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	struct wanted_call *wanted = container_of(call, struct wanted_call, call);
+	const json_t *keys = json_object_get(value, "Keys");
+
+	if (call->answered || (!json_is_array(keys) && !json_is_null(keys)))
+		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Keys\"");
+	for (size_t i = 0; i < json_array_size(keys) && wanted->n < KUBO_WANTED_MAX; i++) {
+		const char *text = json_string_value(json_object_get(json_array_get(keys, i), "/"));
+
+		/* Other users of Kubo can ask for CIDs that pinfs does not support. */
+		if (text && cid_parse(text, strlen(text), &wanted->blocks[wanted->n], NULL) == 0)
+			wanted->n++;
+	}
+	call->answered = true;
+	return 0;
+}
+
+static void wanted_done(struct kubo_call *call, int status, const struct err *e)
+{
+	const struct wanted_call *wanted = container_of(call, struct wanted_call, call);
+
+	wanted->done(call->arg, status, wanted->blocks, status < 0 ? 0 : wanted->n, e);
+}
+
+static const struct kubo_call_ops wanted_ops = { .value_max = KUBO_WANTLIST_MAX,
+						 .value = wanted_value,
+						 .done = wanted_done };
+
+int kubo_wanted_blocks(struct kubo *kubo, kubo_wanted_done done, void *arg,
+		       struct kubo_call **ret_call)
+{
+	struct wanted_call *wanted =
+	    kubo_call_new(kubo, sizeof(*wanted), &wanted_ops, "bitswap/wantlist", arg);
+
+	if (!wanted)
+		return -ENOMEM;
+	wanted->done = done;
+	return kubo_call_start(&wanted->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
 /* --- ping --- */
 
 /* Kubo waits for 10 s, and sleeps for a second after the answer. */

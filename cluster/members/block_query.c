@@ -163,21 +163,44 @@ int block_query_ask(struct cluster *cluster, const struct buf *peers, struct cid
 	return r;
 }
 
+static int ask_about_array(struct cluster *cluster, const struct buf *peers,
+			   const struct cid *blocks, size_t n, supply_done done, void *arg)
+{
+	struct buf run = BUF_INIT(0);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = buf_append(&run, blocks[i].bytes, blocks[i].len);
+	if (r == 0)
+		r = run.len > 0 ? block_query_ask(cluster, peers, cid_run_of(&run), done, arg)
+				: -EINVAL;
+	buf_deinit(&run);
+	return r;
+}
+
+int block_query_ask_member(struct cluster *cluster, const struct peerid *member,
+			   const struct cid *blocks, size_t n, supply_done done, void *arg)
+{
+	struct buf peers = BUF_INIT(0);
+	int r = buf_append(&peers, member, sizeof(*member));
+
+	if (r == 0)
+		r = ask_about_array(cluster, &peers, blocks, n, done, arg);
+	buf_deinit(&peers);
+	return r;
+}
+
 /* ---- questions to all reachable members ---- */
 
 static int ask_all(struct cluster *cluster, const struct cid *blocks, size_t n, supply_done done,
 		   void *arg)
 {
-	struct buf peers = BUF_INIT(0), run = BUF_INIT(0);
+	struct buf peers = BUF_INIT(0);
 	int r = block_query_list_connected(cluster, &peers);
 
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = buf_append(&run, blocks[i].bytes, blocks[i].len);
 	if (r == 0)
-		r = run.len > 0 ? block_query_ask(cluster, &peers, cid_run_of(&run), done, arg)
-				: -EINVAL;
+		r = ask_about_array(cluster, &peers, blocks, n, done, arg);
 	buf_deinit(&peers);
-	buf_deinit(&run);
 	return r;
 }
 

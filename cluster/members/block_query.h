@@ -43,6 +43,10 @@ int block_query_list_connected(const struct cluster *cluster, struct buf *out);
 int block_query_ask(struct cluster *cluster, const struct buf *peers, struct cid_run blocks,
 		    supply_done done, void *arg);
 
+/* Like block_query_ask, for one @member and an array of @n @blocks. */
+int block_query_ask_member(struct cluster *cluster, const struct peerid *member,
+			   const struct cid *blocks, size_t n, supply_done done, void *arg);
+
 /* Implements tracker_events.ask_for_blocks. Returns false if no answer will follow. A block is
  * never unavailable while this peer has no working Kubo. */
 bool block_query_answer_question(struct cluster *cluster, struct block_question *question);

@@ -1,5 +1,8 @@
 #include "cluster/members/links_stall.h"
 
+#include <assert.h>
+
+#include "cluster/members/block_query.h"
 #include "cluster/members/links_internal.h"
 #include "ipfs/kubo.h"
 #include "tracker/tracker.h"
@@ -15,6 +18,8 @@
 #define DOUBLINGS_MAX 6
 /* Up to this number of bytes in STALL_MS can come from other protocols, such as the DHT. */
 #define NOISE_BYTES 4096
+
+static_assert(KUBO_WANTED_MAX <= RPC_HOLES_BLOCKS_MAX, "the wanted blocks must fit into one call");
 
 /* A member without reports does not dial again, and may be the only side that can. An untrusted
  * member could name the Kubo of another member as its own. */
@@ -46,18 +51,15 @@ static struct member_link *checked_member(const struct cluster *cluster)
 	return may_reconnect(cluster, link) ? link : NULL;
 }
 
-static void on_answered(void *arg)
+/* Ends the check of a silent member, and replaces its connection if it has awaited content. */
+static void conclude(struct cluster *cluster)
 {
-	struct cluster *cluster = arg;
 	const struct stall_check *check = &cluster->links->check;
 	struct member_link *link = checked_member(cluster);
-	bool has_content = link && link->stall.has_offered;
 
-	for (size_t i = 0; i < check->pins.n; i++)
-		has_content = has_content || check->pins.v[i].pinned > 0;
-	if (link && has_content) {
-		log_info("the Kubo of peer %s has pinned content that this peer waits for, but "
-			 "sends nothing; reconnecting",
+	if (link && link->stall.has_offered) {
+		log_info("the Kubo of peer %s has content that this peer waits for, but sends "
+			 "nothing; reconnecting",
 			 peerid_text(&link->peer).s);
 		link->is_stalled = true;
 		link->stall.has_offered = false;
@@ -71,7 +73,45 @@ static void on_answered(void *arg)
 	end_check(cluster);
 }
 
-/* Asks the member about the next few waiting pins. Returns whether on_answered will follow. */
+/* If the member has one of the blocks, block_query.c has noted its offer. */
+static void on_blocks_answered(void *cluster, const struct supplier *suppliers, size_t n)
+{
+	conclude(cluster);
+}
+
+static void on_wanted_blocks(void *arg, int status, const struct cid *blocks, size_t n,
+			     const struct err *e)
+{
+	struct cluster *cluster = arg;
+	struct stall_check *check = &cluster->links->check;
+
+	list_del(&check->kubo.item);
+	if (n == 0 || !checked_member(cluster) ||
+	    block_query_ask_member(cluster, &check->peer, blocks, n, on_blocks_answered, cluster) <
+		0)
+		conclude(cluster);
+}
+
+/* A member can have content without being its holder, such as the one that has written it. So a
+ * member that has none of the pins is also asked for the blocks that Kubo waits for. */
+static void on_pins_answered(void *arg)
+{
+	struct cluster *cluster = arg;
+	struct stall_check *check = &cluster->links->check;
+	struct member_link *link = checked_member(cluster);
+
+	for (size_t i = 0; link && i < check->pins.n; i++)
+		if (check->pins.v[i].pinned > 0)
+			link->stall.has_offered = true;
+	if (link && !link->stall.has_offered &&
+	    kubo_wanted_blocks(cluster->opt.kubo, on_wanted_blocks, cluster, &check->kubo.call) ==
+		0)
+		list_add_tail(&cluster->pending_kubo_calls, &check->kubo.item);
+	else
+		conclude(cluster);
+}
+
+/* Asks the member about the next few waiting pins. Returns whether on_pins_answered follows. */
 static bool ask_member(struct cluster *cluster, struct member_link *link)
 {
 	struct stall_check *check = &cluster->links->check;
@@ -89,7 +129,7 @@ static bool ask_member(struct cluster *cluster, struct member_link *link)
 		confirms_add(&check->pins, &cids[i], &link->peer, 1, 1);
 	/* A member that has just rebooted has often timed out while it was down. */
 	check->pins.asks_unresponsive = true;
-	return confirms_ask(&check->pins, cluster, on_answered, cluster);
+	return confirms_ask(&check->pins, cluster, on_pins_answered, cluster);
 }
 
 /* The count includes incomplete blocks, so a slow transfer does not look like a stall. */

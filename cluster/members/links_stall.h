@@ -6,7 +6,7 @@
  *
  * While a pin waits for content, this module compares the bytes that Kubo has received from each
  * member before and after a pause. If a member has sent almost nothing, but reports a waiting pin
- * as `pinned` or has offered a block that a fetch waits for (block_query.h), the module sets
+ * as `pinned` or has a block that Kubo waits for (block_query.h), the module sets
  * member_link.is_stalled. links_kubo.c then closes the connection and dials again. One member is
  * checked at a time, and at most one in a second.
  *
@@ -26,12 +26,12 @@ struct stall_watch {
 	int64_t due_ms;     /* when the next check is due */
 	bool has_bytes;     /* the last check has read @bytes */
 	uint64_t bytes;     /* the number of bytes that Kubo has received from the member's Kubo */
-	bool has_offered;   /* it has offered a block since the last reconnection */
+	bool has_offered;   /* it has named awaited content since the last reconnection */
 	unsigned doublings; /* how often the pause between two checks has been doubled */
 	size_t next_pin;    /* the position among the waiting pins at which the next check begins */
 };
 
-/* The check of one member. It first calls Kubo, and then may ask the member about pins. */
+/* The check of one member. It first calls Kubo, and then may ask about pins and blocks. */
 struct stall_check {
 	bool is_running;
 	struct peerid peer; /* the member */

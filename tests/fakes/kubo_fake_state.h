@@ -31,6 +31,8 @@ struct kubo {
 	} of[KUBO_FAKE_NR];
 	const struct peerid *peers;
 	size_t n_peers;
+	const struct cid *wanted;
+	size_t n_wanted;
 	uint64_t received; /* bytes from each node */
 	uint64_t question; /* numbers commands since the last start */
 	unsigned life;
@@ -67,6 +69,7 @@ struct kubo_call {
 		kubo_path_done path;
 		kubo_walk_done walk;
 		kubo_bytes_done bytes;
+		kubo_wanted_done wanted;
 		kubo_data_done data;
 	} fn;
 	const uint8_t *data; /* the block */

@@ -222,6 +222,18 @@ static void on_bytes(void *arg, int status, uint64_t bytes, const struct err *e)
 	end(arg, status, e);
 }
 
+static void on_wanted(void *arg, int status, const struct cid *blocks, size_t n,
+		      const struct err *e)
+{
+	struct result *r = arg;
+
+	check(n <= (status < 0 ? 0 : KUBO_WANTED_MAX));
+	for (size_t i = 0; i < n; i++)
+		check(cid_defined(&blocks[i]));
+	r->number += n;
+	end(arg, status, e);
+}
+
 static void on_listener(void *arg, int status, const struct multiaddr *address, const struct err *e)
 {
 	check(status < 0 || multiaddr_is_plain_tcp(address));
@@ -234,7 +246,7 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 	static const struct multiaddr address = { .len = 8, .bytes = { 4, 127, 0, 0, 1, 6, 0, 1 } };
 	static const struct peerid node = { .len = 4, .bytes = { 0, 2, 'h', 'i' } };
 
-	switch (call % 19) {
+	switch (call % 20) {
 	case 0:
 		return kubo_id(k, on_id, r, NULL);
 	case 1:
@@ -271,6 +283,8 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 		return kubo_swarm_probe(k, &address, 1, &node, on_done, r, NULL);
 	case 18:
 		return kubo_swarm_listener(k, on_listener, r, NULL);
+	case 19:
+		return kubo_wanted_blocks(k, on_wanted, r, NULL);
 	default:
 		return kubo_bytes_from(k, &node, on_bytes, r, NULL);
 	}

@@ -9,6 +9,7 @@
 #include "cluster/members/links.h"
 #include "cluster/members/links_internal.h"
 #include "tests/unit/cluster/rpc_fixture.h"
+#include "types/rpc_holes.h"
 
 #define NO_PIN 0
 
@@ -154,6 +155,69 @@ TEST_WITH(a_silent_member_that_has_offered_a_block_gets_a_new_connection, fix_se
 	links_note_offer(f->cluster, &f->friend);
 	pass(f, 60, 0, NO_PIN);
 	assert_int_equal(1, disconnections(f));
+}
+
+/* Lets a check ask a silent member without pins for the block that Kubo waits for. */
+static void await_block_question(struct fix *f)
+{
+	static struct cid block;
+	struct rpc_holes_request request;
+	const uint8_t *argument;
+	size_t n;
+
+	store_fix_cid(77, &block);
+	kubo_fake_want(f->kubo, &block, 1);
+	meet(f, &f->friend, true);
+	fetch(f, 1);
+	while (!gorpc_fake_request(f->rpc, &n))
+		tick(f);
+	answer(f, NO_PIN);
+	gorpc_fake_reach(f->rpc, "Holes");
+	fix_until(f, (argument = gorpc_fake_request(f->rpc, &n)));
+	assert_int_equal(0, rpc_holes_request_decode(argument, n, &request, NULL));
+	assert_int_equal(block.len, request.blocks.len);
+	assert_memory_equal(block.bytes, request.blocks.data, block.len);
+}
+
+static void answer_block_question(struct fix *f, uint8_t supply)
+{
+	const struct rpc_holes_reply reply = { .supplies = &supply, .n_supplies = 1 };
+	struct buf value = BUF_INIT(0);
+
+	assert_int_equal(0, rpc_holes_reply_encode(&reply, &value));
+	gorpc_fake_reply(f->rpc, value.data, value.len);
+	buf_deinit(&value);
+	fix_until(f, !f->cluster->links->check.is_running);
+	tick(f);
+}
+
+TEST_WITH(a_silent_member_that_is_no_holder_but_has_a_wanted_block_gets_a_new_connection, fix_setup,
+	  fix_teardown)
+{
+	struct fix *f = *state;
+
+	await_block_question(f);
+	answer_block_question(f, SUPPLY_PRESENT);
+	assert_int_equal(1, disconnections(f));
+}
+
+TEST_WITH(a_silent_member_that_lacks_the_wanted_blocks_keeps_its_connection, fix_setup,
+	  fix_teardown)
+{
+	struct fix *f = *state;
+
+	await_block_question(f);
+	answer_block_question(f, SUPPLY_MISSING);
+	assert_int_equal(0, disconnections(f));
+}
+
+TEST_WITH(a_peer_stops_while_it_asks_a_member_for_wanted_blocks, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	await_block_question(f);
+	fix_close(f);
+	assert_int_equal(0, disconnections(f));
 }
 
 TEST_WITH(a_pin_that_a_save_awaits_counts_until_content_arrives_or_for_two_minutes, fix_setup,

@@ -206,6 +206,59 @@ TEST_WITH(the_bytes_from_a_node_are_read_and_an_invalid_count_is_an_error, fix_s
 	}
 }
 
+struct got_wanted {
+	struct got got;
+	struct cid first;
+	size_t n;
+};
+
+static void on_wanted(void *arg, int status, const struct cid *blocks, size_t n,
+		      const struct err *e)
+{
+	struct got_wanted *result = arg;
+
+	if (n > 0)
+		result->first = blocks[0];
+	result->n = n;
+	got_done(&result->got, status, e);
+}
+
+static struct got_wanted ask_wanted(struct fix *f, struct http_fake_step *chunk, const char *body)
+{
+	struct got_wanted result = { .got.f = f };
+
+	*chunk = (struct http_fake_step){ FAKE_CHUNK, body };
+	assert_int_equal(kubo_wanted_blocks(f->kubo, on_wanted, &result, NULL), 0);
+	fix_wait(f, &result.got.done);
+	return result;
+}
+
+#define WANTED_CID "bafybeiavnu6yrx65froscr4upgbre7dgj7lqtqfintagjzahrezvxcvoym"
+#define WANTED_1 ",{\"/\":\"" WANTED_CID "\"}"
+#define WANTED_6 WANTED_1 WANTED_1 WANTED_1 WANTED_1 WANTED_1 WANTED_1
+#define WANTED_36 WANTED_6 WANTED_6 WANTED_6 WANTED_6 WANTED_6 WANTED_6
+
+TEST_WITH(the_first_supported_blocks_that_kubo_waits_for_are_listed, fix_setup, fix_teardown)
+{
+	struct http_fake_step steps[] = { { FAKE_HEAD, .n = 200 }, { FAKE_CHUNK }, { FAKE_END } };
+	struct fix *f = *state;
+	struct got_wanted result;
+
+	http_fake_route(f->fake, "/api/v0/bitswap/wantlist", steps);
+	fix_open(f);
+	result = ask_wanted(f, &steps[1], "{\"Keys\":[{\"/\":\"other\"}" WANTED_36 "]}\n");
+	assert_int_equal(result.got.status, 0);
+	assert_int_equal(result.n, KUBO_WANTED_MAX);
+	assert_string_equal(cid_text(&result.first).s, WANTED_CID);
+
+	result = ask_wanted(f, &steps[1], "{\"Keys\":null}\n");
+	assert_int_equal(result.got.status, 0);
+	assert_int_equal(result.n, 0);
+
+	result = ask_wanted(f, &steps[1], "{}\n");
+	assert_int_equal(result.got.status, -EBADMSG);
+}
+
 #define PEER(id)                                                                                   \
 	"{\"Addr\":\"/ip4/10.0.0.1/tcp/4001\",\"Peer\":\"" id "\",\"Identify\":{\"ID\":\"\"}}"
 

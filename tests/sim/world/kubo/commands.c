@@ -287,6 +287,12 @@ static int64_t show_bandwidth(struct command *command)
 	return reply(command, json_pack("{si}", "TotalIn", 0));
 }
 
+/* Answers bitswap/wantlist with an empty list, because Bitswap here loses no request. */
+static int64_t list_wanted(struct command *command)
+{
+	return reply(command, json_pack("{sn}", "Keys"));
+}
+
 /* ---- pins ---- */
 
 static void count_block(void *count, const struct cid *cid, const struct buf *bytes)
@@ -488,6 +494,7 @@ static const struct {
 	int64_t (*step)(struct command *command);
 } handlers[] = {
 	{ "bitswap/ledger", show_connection },
+	{ "bitswap/wantlist", list_wanted },
 	{ "block/get", get_block },
 	{ "block/put", put_block },
 	{ "block/stat", describe_block },
