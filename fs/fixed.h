@@ -176,7 +176,7 @@ extern const struct node_ops ops_readme, ops_why, ops_pins, ops_pin, ops_new_pin
 extern const struct node_ops ops_state, ops_export, ops_import, ops_import_result;
 extern const struct node_ops ops_check, ops_check_result, ops_setting, ops_info;
 extern const struct node_ops ops_status, ops_pin_status, ops_by, ops_by_status, ops_link;
-extern const struct node_ops ops_errors, ops_summary;
+extern const struct node_ops ops_errors, ops_missing, ops_summary;
 extern const struct node_ops ops_peers, ops_peer_list, ops_peer, ops_self, ops_command, ops_order,
     ops_ready, ops_problems;
 extern const struct node_ops ops_graph_json, ops_graph_dot, ops_alerts, ops_metrics, ops_metric;

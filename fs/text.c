@@ -124,7 +124,7 @@ int text_open(struct call *call, uint64_t ino, struct handle *handle)
 
 	if (ops->ask && open_writes(handle->flags)) /* Its text is for what the program writes. */
 		return 0;
-	if (ops->ask && !is_prepared(call, ino) && view_others(call->fs) &&
+	if (ops->ask && !is_prepared(call, ino) && (ops->asks_alone || view_others(call->fs)) &&
 	    ask_others(call, ops, handle) == CALL_LATER)
 		return CALL_LATER;
 	if (ino & NODE_PRIVATE)

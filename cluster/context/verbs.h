@@ -77,8 +77,8 @@ enum cluster_verb {
 	 * no line if it is in maintenance (CLUSTER_MAINTENANCE), or if it is not meant to hold any
 	 * content (members/no_copies.h). */
 	CLUSTER_ERRORS,
-	/* Lists the pins that other members have not pinned yet. The answer has the same format as
-	 * that of CLUSTER_ERRORS. */
+	/* Lists the wanted copies that do not exist. The answer is the whole text of
+	 * status/missing. */
 	CLUSTER_MISSING,
 	/* Fetches the statuses of pins from the other members (rpc/query.h). */
 	CLUSTER_STATUSES,

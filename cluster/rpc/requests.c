@@ -11,17 +11,16 @@
 #include "cluster/members/members.h"
 #include "cluster/members/members_json.h"
 #include "cluster/members/no_copies.h"
-#include "cluster/members/peer_names.h"
+#include "cluster/members/others.h"
+#include "cluster/pins/status_lines.h"
 #include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
-#include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
 #include "tracker/kubo.h"
 #include "tracker/space.h"
 #include "types/rpc_types.h"
 #include "types/versions/version_info.h"
 #include "util/json_write.h"
-#include "util/rfc3339.h"
 #include "util/utf8.h"
 
 #define ANSWER_MEMORY_MAX (256u << 10)
@@ -41,13 +40,8 @@ void ask_add_members(const struct cluster *cluster, struct buf *peers)
 		members_each(cluster->members, add_member, peers);
 }
 
-/* ---- CLUSTER_ERRORS, CLUSTER_MISSING: the pins in error, or not pinned yet, of the other members
- * as JSON lines, in the order of arrival, and a line without a CID for each member that did not
- * answer, or whose copies do not count ---- */
-
-/* Size limit of the answer to CLUSTER_MISSING. After an import, all pins of all members are
- * missing, and a sample is enough. */
-#define MISSING_BYTES_MAX (1u << 20)
+/* ---- CLUSTER_ERRORS: the pins in error of the other members as JSON lines, in the order of
+ * arrival, and a line without a CID for each member that did not answer ---- */
 
 /* A member's answer lacks the expiry that identifies an earlier version, so this function reads the
  * pin from the local pinset. */
@@ -69,42 +63,43 @@ static bool is_earlier_version(const struct cluster *cluster, const struct cid *
 static int put_error(struct cluster_request *rq, const struct peerid *peer,
 		     const struct rpc_pin_info *info)
 {
-	struct buf since = BUF_INIT(0);
-	char cid[CID_TEXT_MAX + 1] = "";
-	int r = rfc3339_format_ns(&since, rpc_time_ns(&info->since));
+	const struct status_line line = {
+		.cid = &info->cid,
+		.peer = peer,
+		.peername = info->peername,
+		.name = info->name,
+		.error = info->error,
+		.status = info->status,
+		.since_ns = rpc_time_ns(&info->since),
+		.attempts = info->attempts,
+		.is_earlier_version = is_earlier_version(rq->cluster, &info->cid),
+	};
 
-	if (cid_defined(&info->cid))
-		cid_format(&info->cid, cid);
-	if (r == 0)
-		r = json_print(&rq->answer,
-			       "{\"cid\":%s,\"peer\":%s,\"peername\":%t,\"status\":%s,\"error\":%t,"
-			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\",\"name\":%t,"
-			       "\"earlier_version\":%r}\n",
-			       cid, peerid_text(peer).s, info->peername.p, info->peername.n,
-			       status_name(info->status), info->error.p, info->error.n,
-			       (const char *)since.data, since.len, info->attempts, info->name.p,
-			       info->name.n,
-			       is_earlier_version(rq->cluster, &info->cid) ? "true" : "false");
-	buf_deinit(&since);
-	return r;
+	return status_lines_add(&line, &rq->answer);
 }
 
-static bool errors_on_value(void *arg, const struct peerid *peer, const uint8_t *data, size_t n)
+bool errors_add_status(struct cluster_request *rq, const struct peerid *peer, const uint8_t *data,
+		       size_t n, size_t bytes_max)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
-	struct cluster_request *rq = arg;
-	bool missing = rq->verb == CLUSTER_MISSING;
-	size_t before = rq->answer.len;
-	bool full = before >= (missing ? MISSING_BYTES_MAX : LINES_BYTES_MAX);
+	const size_t before = rq->answer.len;
+	const bool has_room = before < bytes_max;
 	struct rpc_pin_info info;
 
-	if (full || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
+	if (!has_room || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
 	    put_error(rq, peer, &info) < 0) {
 		rq->answer.len = before;
 		rq->errors.n_unlisted++;
 	}
 	bump_free_all(bump.chunks);
-	return !(missing && full);
+	return has_room;
+}
+
+/* The statuses beyond the limit are still counted. */
+static bool errors_on_value(void *arg, const struct peerid *peer, const uint8_t *data, size_t n)
+{
+	errors_add_status(arg, peer, data, n, LINES_BYTES_MAX);
+	return true;
 }
 
 /* Returns the text for errors_result.members_json, or NULL if memory is short. */
@@ -134,19 +129,9 @@ static char *describe_members(const struct cluster *cluster, const struct fanout
 	return ret;
 }
 
-/* Returns the error for a line about @member as a whole, or NULL if it needs none. */
-static const char *member_error(const struct cluster_request *rq, const struct fanout_peer *member)
+bool errors_excuses_silence(const struct cluster *cluster, const struct peerid *member)
 {
-	struct holder_facts facts;
-
-	if (member->end == FANOUT_FAILED)
-		return cluster_away_until(rq->cluster, &member->peer) ||
-			       cluster_declines_all(rq->cluster, &member->peer)
-			   ? NULL
-			   : member->error;
-	if (rq->verb != CLUSTER_MISSING || !spot_check_facts(rq->cluster, &member->peer, &facts))
-		return NULL;
-	return copy_doubt(&facts);
+	return cluster_away_until(cluster, member) || cluster_declines_all(cluster, member);
 }
 
 static void errors_on_done(void *arg, struct fanout_peer *peers, size_t n)
@@ -155,29 +140,19 @@ static void errors_on_done(void *arg, struct fanout_peer *peers, size_t n)
 	int r = 0;
 
 	rq->errors.members_json = describe_members(rq->cluster, peers, n);
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		const char *error = member_error(rq, &peers[i]);
-		char name[PEER_NAME_MAX];
-
-		if (!error)
-			continue;
-		cluster_peer_name(rq->cluster, &peers[i].peer, name);
-		r = json_print(&rq->answer,
-			       "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\","
-			       "\"error\":%s}\n",
-			       peerid_text(&peers[i].peer).s, name, error);
-	}
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (peers[i].end == FANOUT_FAILED &&
+		    !errors_excuses_silence(rq->cluster, &peers[i].peer))
+			r = status_lines_add_peer(rq->cluster, &peers[i].peer, peers[i].error,
+						  &rq->answer);
 	request_end(rq, r);
 }
 
 void errors_ask_start(struct cluster_request *rq)
 {
-	const uint32_t filter = status_bit(STATUS_CLUSTER_ERROR) | status_bit(STATUS_PIN_ERROR) |
-				(rq->verb == CLUSTER_MISSING
-				     ? status_bit(STATUS_PIN_QUEUED) | status_bit(STATUS_PINNING) |
-					   status_bit(STATUS_UNEXPECTEDLY_UNPINNED)
-				     : status_bit(STATUS_UNPIN_ERROR));
-	struct listing_call call = { .filter = filter,
+	struct listing_call call = { .filter = status_bit(STATUS_CLUSTER_ERROR) |
+					       status_bit(STATUS_PIN_ERROR) |
+					       status_bit(STATUS_UNPIN_ERROR),
 				     .omits_unchecked = true,
 				     .value = errors_on_value,
 				     .done = errors_on_done,
@@ -188,20 +163,6 @@ void errors_ask_start(struct cluster_request *rq)
 	r = listing_start(rq->cluster, &call, 0);
 	if (r < 0)
 		request_end(rq, r);
-}
-
-static void missing_on_checked(void *rq, int status)
-{
-	if (status < 0)
-		request_end(rq, status);
-	else
-		errors_ask_start(rq);
-}
-
-/* The check comes first, so that a pin which arrives at a member meanwhile is in its list. */
-void missing_ask_start(struct cluster_request *rq)
-{
-	spot_check_start(rq->cluster, missing_on_checked, rq);
 }
 
 /* ---- CLUSTER_RECOVER: retries a pin here and on the other members to which it is allocated, like

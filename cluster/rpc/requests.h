@@ -5,16 +5,26 @@
  */
 #pragma once
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
 struct buf;
 struct cluster;
 struct cluster_request;
+struct peerid;
 
 /* Starts CLUSTER_ERRORS, which lists the failed pins of the other members. */
 void errors_ask_start(struct cluster_request *rq);
 
-/* Starts CLUSTER_MISSING, which lists the unfinished pins of the other members, and each member
- * whose other copies do not count either. */
-void missing_ask_start(struct cluster_request *rq);
+/* Appends a line to the answer of @rq for a status that @peer has listed as the @n bytes at @data.
+ * A status that gets no line is counted in errors_result.n_unlisted. Returns false if that is so
+ * because the answer has reached @bytes_max. */
+bool errors_add_status(struct cluster_request *rq, const struct peerid *peer, const uint8_t *data,
+		       size_t n, size_t bytes_max);
+
+/* Returns whether @member need not answer: it is in maintenance, or wants no copies. */
+bool errors_excuses_silence(const struct cluster *cluster, const struct peerid *member);
 
 /* Starts CLUSTER_RECOVER, which retries one pin on all peers that should hold it. */
 void recover_ask_start(struct cluster_request *rq);

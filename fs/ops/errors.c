@@ -1,7 +1,7 @@
 /*
  * status/errors: JSON lines of the pins in error on all members, and of members that do not answer;
  * then a last line that counts them.
- * status/missing: the same for all copies that do not exist now, whatever the reason, and no count.
+ * status/missing: the answer to CLUSTER_MISSING.
  * The other members are asked when the name is looked up, so that an empty file means that there
  * are no errors, or that all copies exist.
  */
@@ -11,151 +11,53 @@
 
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
-#include "cluster/members/others.h"
-#include "cluster/members/peer_names.h"
-#include "cluster/pins/pin_status.h"
-#include "cluster/replicas/replicas.h"
+#include "cluster/pins/status_lines.h"
 #include "fs/ops/views.h"
-#include "types/versions/version_info.h"
 #include "util/clock.h"
 #include "util/json_write.h"
 
 #define ERRORS_SHOWN 20000 /* limit of the lines about this peer's pins */
-#define MISSING_SHOWN 1000 /* a lower limit, since after an import all pins are missing */
 
-static int write_line(struct call *call, const char *self, const struct view_row *row,
-		      struct buf *out)
+/* ---- status/errors ---- */
+
+static int write_unpins(struct call *call, struct buf *out)
 {
-	char cid[CID_TEXT_MAX + 1];
-	struct pin pin;
-	int r;
-
-	cid_format(&row->cid, cid);
-	pin_init(&pin);
-	if (row->pinned && pinset_decode(&row->pin, &pin, NULL) < 0)
-		pin_reset(&pin); /* The line is useful without the name, too. */
-	r = json_print(out,
-		       "{\"cid\":%s,\"peer\":%s,\"peername\":%s,\"status\":%s,\"error\":%t,"
-		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t,"
-		       "\"earlier_version\":%r}\n",
-		       cid, self, view_peername(call->fs), status_name(row->status), row->error,
-		       row->error_len, view_time(row->since_ns).s, row->attempts,
-		       view_time(row->retry_s * NS_PER_S).s, pin.name.p, pin.name.n,
-		       version_pin_is_earlier(&pin) ? "true" : "false");
-	pin_deinit(&pin);
-	return r;
-}
-
-static int write_pins(struct call *call, const char *self, enum status status, uint64_t max,
-		      uint64_t *shown, struct buf *out)
-{
-	struct status_place place = { 0 };
-	struct view_row row;
-	int r = 0;
-
-	while (r == 0 && *shown < max) {
-		r = view_next_pin(call, status, &place, &row);
-		if (r == 0)
-			r = write_line(call, self, &row, out);
-		*shown += r == 0;
-	}
-	return r == -ENOENT ? 0 : r;
-}
-
-static int write_unpins(struct call *call, const char *self, struct buf *out)
-{
+	const char *peername = view_peername(call->fs);
 	uint64_t after = 0, end = 0;
 	struct view_row row;
 	int r;
 
 	while ((r = view_next_unpin(call, after, &end, &row)) == 0) {
+		const struct status_line line = {
+			.cid = &row.cid,
+			.peer = &cluster_options(call->fs->cluster)->self,
+			.peername = { peername, strlen(peername) },
+			.error = { row.error, row.error_len },
+			.status = row.status,
+			.since_ns = row.since_ns,
+			.retry_ns = row.retry_s * NS_PER_S,
+			.attempts = row.attempts,
+		};
+
 		after = row.serial;
-		if (row.status != STATUS_UNPIN_ERROR)
-			continue;
-		r = write_line(call, self, &row, out);
+		r = row.status == STATUS_UNPIN_ERROR ? status_lines_add(&line, out) : 0;
 		if (r < 0)
 			return r;
 	}
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Writes a line about all copies of @peer. */
-static int write_peer(struct call *call, const struct peerid *peer, const char *error,
-		      struct buf *out)
-{
-	char name[PEER_NAME_MAX];
-
-	cluster_peer_name(call->fs->cluster, peer, name);
-	return json_print(
-	    out, "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\",\"error\":%s}\n",
-	    peerid_text(peer).s, name, error);
-}
-
-/* Lists this peer if its pins with the status `pinned` do not count. */
-static int write_own_doubt(struct call *call, const struct store_info *info, struct buf *out)
-{
-	const struct holder_facts own = cluster_own_facts(call->fs->cluster);
-	const char *doubt = copy_doubt(&own);
-
-	if (!doubt || info->by_status[STATUS_PINNED] == 0)
-		return 0;
-	return write_peer(call, &cluster_options(call->fs->cluster)->self, doubt, out);
-}
-
-/* Lists the peers that have pins allocated to them, but are down or unknown. */
-static int write_down(struct call *call, struct buf *out)
-{
-	struct cluster_replicas replicas;
-	int r = 0;
-
-	if (!cluster_replicas(call->fs->cluster, &replicas))
-		return 0;
-	for (size_t i = 0; r == 0 && i < replicas.n_down; i++) {
-		int64_t end_ns = cluster_away_until(call->fs->cluster, &replicas.down[i].peer);
-		char error[120];
-
-		snprintf(error, sizeof(error), "%s%s; pins allocated to it: %llu",
-			 end_ns ? "in maintenance until " : "down or unknown", view_time(end_ns).s,
-			 (unsigned long long)replicas.down[i].pins);
-		r = write_peer(call, &replicas.down[i].peer, error, out);
-	}
-	return r;
-}
-
-/* Renders the lines about this peer's pins. Sets *ret_rest to the number of affected pins that were
+/* Renders the lines about this peer's pins. Sets *ret_rest to the number of failed pins that were
  * not listed. */
-static int render_own(struct call *call, bool missing, struct buf *out, uint64_t *ret_rest)
+static int render_own(struct call *call, struct buf *out, uint64_t *ret_rest)
 {
-	const uint32_t set = status_set("error", strlen("error")) |
-			     (missing ? 1u << STATUS_PIN_QUEUED | 1u << STATUS_PINNING : 0);
-	const struct store_info *info = call_info(call);
-	uint64_t max = missing ? MISSING_SHOWN : ERRORS_SHOWN, shown = 0, total = 0;
-	char self[PEERID_TEXT_MAX];
-	int r = info ? 0 : -EMFILE;
+	int r = call_view(call);
 
-	peerid_format(&cluster_options(call->fs->cluster)->self, self);
-	for (unsigned s = 0; r == 0 && s < STATUS_NR; s++) {
-		if (!(set & 1u << s))
-			continue;
-		total += info->by_status[s];
-		r = write_pins(call, self, (enum status)s, max, &shown, out);
-	}
-	*ret_rest = shown < max ? 0 : total - shown;
-	if (r == 0 && missing)
-		r = write_own_doubt(call, info, out);
 	if (r < 0)
 		return r;
-	return missing ? write_down(call, out) : write_unpins(call, self, out);
-}
-
-static int write_rest(struct buf *out, bool missing, uint64_t n)
-{
-	if (n == 0)
-		return 0;
-	if (missing)
-		return buf_str(out, "{\"error\":\"more copies are missing than are listed\"}\n");
-	return buf_printf(out, "{\"error\":\"%llu more pins in error are not listed\"}\n",
-			  (unsigned long long)n);
+	r = status_lines_add_own(call->fs->cluster, call->txn, status_set("error", strlen("error")),
+				 ERRORS_SHOWN, out, ret_rest);
+	return r < 0 ? r : write_unpins(call, out);
 }
 
 /* Writes the last line of status/errors. @members is a JSON object that says which members
@@ -179,45 +81,62 @@ static int write_count(struct fs *fs, const char *members, uint64_t rest, struct
 }
 
 /* Writes the closing lines. If there are no errors, the file stays empty. */
-static int write_end(struct fs *fs, bool missing, const char *members, uint64_t rest,
-		     struct buf *out)
+static int write_end(struct fs *fs, const char *members, uint64_t rest, struct buf *out)
 {
-	int r = write_rest(out, missing, rest);
+	int r = 0;
 
-	return r < 0 || missing || out->len == 0 ? r : write_count(fs, members, rest, out);
-}
-
-static bool is_missing(uint64_t ino)
-{
-	return fixed_of(ino) == FIXED_MISSING;
+	if (rest > 0)
+		r = buf_printf(
+		    out, "{\"error\":\"%" PRIu64 " more pins in error are not listed\"}\n", rest);
+	return r < 0 || out->len == 0 ? r : write_count(fs, members, rest, out);
 }
 
 static int render_errors(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	uint64_t rest;
-	int r = render_own(call, is_missing(ino), out, &rest);
+	int r = render_own(call, out, &rest);
 
-	return r < 0 ? r : write_end(call->fs, is_missing(ino), NULL, rest, out);
+	return r < 0 ? r : write_end(call->fs, NULL, rest, out);
 }
 
 /* Appends the other members' lines to the text. Runs on the loop thread. */
 static void others_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
 	if (status == 0 && buf_append(&handle->text, rq->answer.data, rq->answer.len) == 0)
-		write_end(handle->fs, rq->verb == CLUSTER_MISSING, rq->errors.members_json,
-			  rq->errors.n_unlisted, &handle->text);
+		write_end(handle->fs, rq->errors.members_json, rq->errors.n_unlisted,
+			  &handle->text);
 }
 
 static struct cluster_request *ask_errors(struct call *call, struct handle *handle)
 {
-	bool missing = is_missing(handle->ino);
-	struct cluster_request *rq =
-	    cluster_request_new(missing ? CLUSTER_MISSING : CLUSTER_ERRORS);
+	struct cluster_request *rq = cluster_request_new(CLUSTER_ERRORS);
 
 	handle->mtime_ns = clock_now_ns();
-	if (rq && render_own(call, missing, &handle->text, &rq->errors.n_unlisted) == 0)
+	if (rq && render_own(call, &handle->text, &rq->errors.n_unlisted) == 0)
 		return rq;
 	cluster_request_free(rq);
 	return NULL;
 }
 TEXT_OPS(errors, .asks = true, .ask = ask_errors, .answered = others_answered);
+
+/* ---- status/missing ---- */
+
+/* The text is only known from a request. */
+static int render_missing(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+{
+	return 0;
+}
+
+static struct cluster_request *ask_missing(struct call *call, struct handle *handle)
+{
+	handle->mtime_ns = clock_now_ns();
+	return cluster_request_new(CLUSTER_MISSING);
+}
+
+static void missing_answered(struct handle *handle, struct cluster_request *rq, int status)
+{
+	if (status == 0)
+		buf_append(&handle->text, rq->answer.data, rq->answer.len);
+}
+TEXT_OPS(missing, .asks = true, .asks_alone = true, .ask = ask_missing,
+	 .answered = missing_answered);

@@ -99,6 +99,7 @@ cluster/members/space.h
 cluster/pins/added.h
 cluster/pins/change.h
 cluster/pins/pin_status.h
+cluster/pins/status_lines.h
 cluster/pins/uploads.h
 cluster/replicas/balance.h
 cluster/replicas/no_copies_self.h

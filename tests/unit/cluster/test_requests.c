@@ -18,6 +18,8 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/pins/go_peers.h"
 #include "cluster/pins/pin_status.h"
+#include "cluster/replicas/replicas.h"
+#include "cluster/replicas/requests.h"
 #include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
@@ -173,6 +175,28 @@ bool cluster_find_member(const struct cluster *c, const struct peerid *peer,
 struct holder_facts cluster_own_facts(const struct cluster *c)
 {
 	return (struct holder_facts){ 0 };
+}
+
+int cluster_pin_status(const struct cluster *c, const struct store_txn *txn, uint64_t serial,
+		       struct status_row *row)
+{
+	return -ENOENT;
+}
+
+int cluster_next_pinning(const struct cluster *c, const struct store_txn *txn, uint64_t after,
+			 uint64_t *ret_serial)
+{
+	return -ENOENT;
+}
+
+bool cluster_pin_waits(const struct cluster *c, enum status status, char out[STATUS_ERROR_MAX])
+{
+	return false;
+}
+
+bool cluster_replicas(struct cluster *c, struct cluster_replicas *ret)
+{
+	return false;
 }
 
 void spot_check_start(struct cluster *c, spot_check_done done, void *arg)
@@ -450,7 +474,7 @@ TEST_WITH(a_long_list_of_missing_pins_ends_early_and_is_complete_then, setup, te
 	alive = 1u << 2;
 	f->query.rq = (struct cluster_request){ .cluster = &f->c, .verb = CLUSTER_MISSING };
 	ended = 1;
-	missing_ask_start(&f->query.rq);
+	missing_start(&f->query.rq);
 	cid_copy(&info.cid, &f->pin.cid);
 	assert_int_equal(0, rpc_pin_info_encode(&info, &value));
 	while (ended == 1)
@@ -485,7 +509,7 @@ static void begin_missing(struct fix *f, int32_t max_depth)
 	store_pin(f);
 	f->query.rq = (struct cluster_request){ .cluster = &f->c, .verb = CLUSTER_MISSING };
 	ended = 1;
-	missing_ask_start(&f->query.rq);
+	missing_start(&f->query.rq);
 }
 
 static void assert_missing(struct fix *f, const char *status)
