@@ -289,6 +289,7 @@ CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 			      .open_flags = O_WRONLY,
 			      .mode = S_IFREG | 0600 };
 	struct job sync = { .task.node = CONTENT_ROOT };
+	int error;
 
 	begin(f, &writer, work_create);
 	assert_int_equal(0, finish(&writer));
@@ -299,7 +300,8 @@ CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 	begin(f, &writer, work_close);
 	assert_int_equal(0, finish(&writer));
 	begin(f, &sync, work_sync);
-	assert_int_equal(-EIO, finish(&sync)); /* the disk had no room to note the cause */
+	error = finish(&sync); /* The cause is known only if the disk had room again to note it. */
+	assert_true(error == -EIO || error == -ENOSPC);
 	sync = (struct job){ .task.node = CONTENT_ROOT };
 
 	writer.task.node = look_up(f, CONTENT_ROOT, "file");
