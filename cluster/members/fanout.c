@@ -44,6 +44,15 @@ static void remember_unresponsive(struct fanouts *all, const struct peerid *peer
 	all->unresponsive[at].until_ms = clock_mono_ms() + FANOUT_UNRESPONSIVE_MS;
 }
 
+/* Returns whether a timeout of @call says something about the next call. It does not if the time
+ * was short, or if the member had a long list to make. */
+static bool shows_unresponsive(const struct fanout_call *call)
+{
+	const uint64_t ms = call->ms ? call->ms : FANOUT_MS;
+
+	return ms == FANOUT_MS || (ms > FANOUT_MS && !call->value);
+}
+
 /* ---- results ---- */
 
 static void fanout_finish(struct fanout *fanout)
@@ -87,8 +96,7 @@ static void fanout_on_done(void *arg, const struct gorpc_result *result)
 		fanout_fail(peer, FANOUT_FAILED, result->text);
 	peer->lacks_method = result->status == -EREMOTEIO && result->type == GORPC_SERVER &&
 			     strncmp(result->text, GORPC_NO_METHOD, strlen(GORPC_NO_METHOD)) == 0;
-	/* A short time says nothing about the next call. */
-	if (result->status == -ETIMEDOUT && (!fanout->call.ms || fanout->call.ms >= FANOUT_MS))
+	if (result->status == -ETIMEDOUT && shows_unresponsive(&fanout->call))
 		remember_unresponsive(fanout->all, &peer->peer);
 	if (--fanout->open == 0)
 		fanout_finish(fanout);

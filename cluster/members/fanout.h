@@ -1,7 +1,8 @@
 /*
  * A fan-out sends one RPC call to several members at once, and reports the results when every
  * member has answered, failed or timed out. A member that timed out is skipped for a while, so that
- * a series of fan-outs does not wait for it each time.
+ * a series of fan-outs does not wait for it each time. That does not apply to a streaming call with
+ * a longer timeout, since a member can be slow at a long list, and quick at everything else.
  *
  * All functions and callbacks run on the loop's thread. The module owns the running fan-outs and
  * their results.

@@ -12,6 +12,11 @@
 #define ANSWER_MEMORY_MAX (256u << 10)
 /* A member accepts only GORPC_CALLS_MAX calls from one peer, and other requests need some. */
 #define CHECKS_AT_ONCE 16
+/* A Go peer reads its whole pinset and all pins of its Kubo for each list, however short that is.
+ * It gets a minute, and more for a large pinset. One that hangs does not accept the call, and so
+ * fails after STREAM_NEGOTIATE_MS. */
+#define GO_LIST_MS 60000
+#define GO_PINS_PER_MS 5
 
 /* What a listing knows about one member. */
 struct listed_member {
@@ -27,6 +32,7 @@ struct listing {
 	struct fanout_peer *peers;     /* the @n results for the caller */
 	struct listed_member *members; /* in the order of @peers */
 	size_t open;                   /* the number of unanswered questions */
+	unsigned n_lists;              /* the number of fan-outs for lists that have not ended */
 	bool is_asking;
 };
 
@@ -85,6 +91,13 @@ static void pass_on(struct listing *listing, size_t i, const uint8_t *data, size
 		    !listing->call.value(listing->call.arg, &listing->peers[i].peer, data, n);
 }
 
+static void fail_member(struct fanout_peer *peer, const char *question, int error)
+{
+	peer->end = FANOUT_FAILED;
+	snprintf(peer->error, sizeof(peer->error), "could not ask %s: %s", question,
+		 strerror(-error));
+}
+
 /* ---- the questions about direct pins ---- */
 
 static void ask_next(struct listing *listing);
@@ -124,9 +137,7 @@ static void ask_one(struct listing *listing, size_t i)
 	if (r == 0)
 		return;
 	listing->open--;
-	peer->end = FANOUT_FAILED;
-	snprintf(peer->error, sizeof(peer->error), "could not ask about its direct pins: %s",
-		 strerror(-r));
+	fail_member(peer, "about its direct pins", r);
 }
 
 /* Starts further questions, or ends the listing if none is left. */
@@ -194,10 +205,44 @@ static void on_listed(void *arg, struct fanout_peer *peers, size_t n)
 	struct listing *listing = arg;
 
 	for (size_t i = 0; i < n; i++) {
-		listing->peers[i].end = peers[i].end;
-		memcpy(listing->peers[i].error, peers[i].error, sizeof(peers[i].error));
+		struct fanout_peer *result = &listing->peers[index_of(listing, &peers[i].peer)];
+
+		result->end = peers[i].end;
+		memcpy(result->error, peers[i].error, sizeof(peers[i].error));
 	}
-	ask_next(listing);
+	if (--listing->n_lists == 0)
+		ask_next(listing);
+}
+
+static uint64_t go_timeout_ms(const struct listing *listing)
+{
+	struct store_info info;
+
+	store_info_read(listing->cluster->opt.store, &info);
+	return GO_LIST_MS + info.pins / GO_PINS_PER_MS;
+}
+
+/* Asks either the Go peers or the others for their lists. */
+static void ask_for_lists(struct listing *listing, bool of_go_peers)
+{
+	struct fanout_call call = { .service = "PinTracker",
+				    .method = "StatusAll",
+				    .ms = of_go_peers ? go_timeout_ms(listing) : listing->call.ms,
+				    .value = on_entry,
+				    .done = on_listed,
+				    .arg = listing };
+	int r = rpc_filter_encode(sent_filter(listing), &call.argument);
+
+	for (size_t i = 0; r == 0 && i < listing->n; i++)
+		if (listing->members[i].is_go_peer == of_go_peers)
+			r = buf_append(&call.peers, &listing->peers[i].peer, sizeof(struct peerid));
+	r = fanout_start(listing->cluster->fanouts, &call, r);
+	if (r == 0)
+		return;
+	for (size_t i = 0; i < listing->n; i++)
+		if (listing->members[i].is_go_peer == of_go_peers)
+			fail_member(&listing->peers[i], "for its list", r);
+	on_listed(listing, NULL, 0);
 }
 
 static struct listing *listing_new(struct cluster *cluster, const struct listing_call *call)
@@ -227,21 +272,12 @@ static struct listing *listing_new(struct cluster *cluster, const struct listing
 int listing_start(struct cluster *cluster, struct listing_call *call, int r)
 {
 	struct listing *listing = r == 0 ? listing_new(cluster, call) : NULL;
-	struct fanout_call lists = { .service = "PinTracker",
-				     .method = "StatusAll",
-				     .ms = call->ms,
-				     .peers = call->peers,
-				     .value = on_entry,
-				     .done = on_listed,
-				     .arg = listing };
 
-	if (!listing) {
-		buf_deinit(&call->peers);
+	buf_deinit(&call->peers);
+	if (!listing)
 		return r < 0 ? r : -ENOMEM;
-	}
-	r = rpc_filter_encode(sent_filter(listing), &lists.argument);
-	r = fanout_start(cluster->fanouts, &lists, r);
-	if (r < 0)
-		listing_free(listing);
-	return r;
+	listing->n_lists = 2;
+	ask_for_lists(listing, true);
+	ask_for_lists(listing, false);
+	return 0;
 }

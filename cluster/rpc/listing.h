@@ -21,7 +21,7 @@ struct cluster;
 
 struct listing_call {
 	uint32_t filter;  /* has the bit (1 << status) for each wanted status; 0 selects all pins */
-	uint64_t ms;      /* the timeout for each list; 0 means FANOUT_MS */
+	uint64_t ms;      /* the timeout for the list of a pinfs peer; 0 means FANOUT_MS */
 	struct buf peers; /* the members to ask, as an array of struct peerid */
 	/* Direct pins beyond LISTING_CHECKS_MAX are left out. Otherwise they keep the status that
 	 * the Go peer has listed. */
