@@ -16,6 +16,7 @@
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/replicas/replicas.h"
+#include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dismissals.h"
 #include "cluster/safety/removal_limit.h"
@@ -51,6 +52,7 @@ void cluster_report(struct cluster *cluster, struct problems *problems)
 	expiry_problems(cluster, problems);
 	space_problems(cluster, problems);
 	replicas_problems(cluster, problems);
+	spot_check_problems(cluster, problems);
 	no_copies_problems(cluster, problems);
 	handover_problems(cluster, problems);
 	tracker_problems(cluster->tracker, problems);

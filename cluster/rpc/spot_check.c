@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cluster/context/context.h"
 #include "cluster/members/fanout.h"
@@ -26,10 +27,16 @@
 /* The timeout if nobody waits. It is below FANOUT_MS, so that it makes no other fan-out skip a
  * member. */
 #define UNAWAITED_MS (FANOUT_MS - 1000)
+/* A Go peer has no health/problems of its own. So while one is a member, checks are repeated at
+ * this interval, and a doubt about its Kubo becomes a problem if it outlasts a restart. */
+#define GO_REPEAT_MS timer_ms("go_kubo_check", 30000)
+#define GO_PROBLEM_MS (2 * GO_REPEAT_MS)
 
 struct finding {
 	struct peerid peer;
-	bool is_go_peer;
+	bool is_go_peer, is_connected;
+	bool has_failed;    /* It has neither answered a question, nor refused to. */
+	int64_t failing_ms; /* since when is_failing_go_peer has been true */
 	struct holder_facts facts;
 	bool has_shown_kubo; /* An answer has shown whether its Kubo works. */
 	bool matters;        /* the result of spot_check_facts */
@@ -52,6 +59,10 @@ struct spot_check {
 	struct buf queued;    /* struct waiter: they wait for the next check */
 	struct findings last; /* the result of the last complete check */
 	int64_t next_ms;      /* the earliest time of a repeated check */
+	int64_t next_go_ms;   /* the time of the next check because of Go peers */
+	/* The Go peers whose Kubo is a problem, protected by cluster.lock. */
+	struct peerid failed[CLUSTER_NAMED_MAX];
+	size_t n_failed;
 	_Atomic int64_t watched_until_ms;
 	atomic_uint n_doubted;
 
@@ -177,6 +188,7 @@ static void on_statuses(void *arg, struct fanout_peer *peers, size_t n)
 				    held >> question->sample & 1, &info);
 		else
 			finding->facts.is_silent = true;
+		finding->has_failed |= peers[i].end == FANOUT_FAILED;
 		/* No member is meant to trust a follower. */
 		if (peers[i].end == FANOUT_FORBIDDEN && check->cluster->opt.config->follower_mode)
 			finding->matters = false;
@@ -270,6 +282,7 @@ static bool add_member(void *arg, const struct member *member)
 	check->found.v[check->found.n++] =
 	    (struct finding){ .peer = member->peer,
 			      .is_go_peer = member_runs_another(member),
+			      .is_connected = member->connected,
 			      .matters = member->alive };
 	return true;
 }
@@ -320,10 +333,42 @@ static void begin(struct spot_check *check)
 
 /* ---- results ---- */
 
+/* A Go peer does not answer in time if its Kubo hangs. */
+static bool is_failing_go_peer(const struct finding *finding)
+{
+	return finding->is_go_peer && finding->matters &&
+	       (finding->facts.doubts_kubo || (finding->has_failed && finding->is_connected));
+}
+
+static void publish_failed_go_peers(struct spot_check *check)
+{
+	const int64_t now_ms = clock_mono_ms();
+	struct peerid failed[CLUSTER_NAMED_MAX];
+	size_t n_failed = 0;
+
+	for (size_t i = 0; i < check->found.n; i++) {
+		struct finding *finding = &check->found.v[i];
+		const struct finding *before = find(&check->last, &finding->peer);
+
+		if (!is_failing_go_peer(finding))
+			continue;
+		finding->failing_ms =
+		    before && is_failing_go_peer(before) ? before->failing_ms : now_ms;
+		if (now_ms - finding->failing_ms >= GO_PROBLEM_MS && n_failed < CLUSTER_NAMED_MAX &&
+		    !cluster_away_until(check->cluster, &finding->peer))
+			failed[n_failed++] = finding->peer;
+	}
+	pthread_mutex_lock(&check->cluster->lock);
+	memcpy(check->failed, failed, n_failed * sizeof(*failed));
+	check->n_failed = n_failed;
+	pthread_mutex_unlock(&check->cluster->lock);
+}
+
 static void publish(struct spot_check *check)
 {
 	unsigned n_doubted = 0;
 
+	publish_failed_go_peers(check);
 	free(check->last.v);
 	check->last = check->found;
 	for (size_t i = 0; i < check->last.n; i++) {
@@ -349,6 +394,7 @@ static void finish(struct spot_check *check)
 	free(check->members);
 	check->members = NULL;
 	check->next_ms = clock_mono_ms() + (pause_ms > REPEAT_MS ? pause_ms : REPEAT_MS);
+	check->next_go_ms = clock_mono_ms() + GO_REPEAT_MS;
 	for (size_t i = 0; i < check->waiters.len / sizeof(*waiters); i++)
 		waiters[i].done(waiters[i].arg, check->status);
 	buf_deinit(&check->waiters);
@@ -396,13 +442,41 @@ unsigned spot_check_watch(struct cluster *cluster)
 	return atomic_load(&cluster->spot_check->n_doubted);
 }
 
+/* A Go peer can crash on a call that arrives before it can send its ID. */
+static bool stop_at_go_peer(void *is_found, const struct member *member)
+{
+	*(bool *)is_found = member->alive && member->id_len > 0 && member_runs_another(member);
+	return !*(bool *)is_found;
+}
+
 /* A doubt is followed up even if nobody watches, so that it ends with its cause. */
+static bool is_due(struct spot_check *check, int64_t now_ms)
+{
+	bool has_go_peer = false;
+
+	if (now_ms < atomic_load(&check->watched_until_ms) || atomic_load(&check->n_doubted) > 0)
+		return true;
+	if (now_ms >= check->next_go_ms)
+		cluster_each_member(check->cluster, stop_at_go_peer, &has_go_peer);
+	return has_go_peer;
+}
+
 void spot_check_tick(struct cluster *cluster)
 {
 	struct spot_check *check = cluster->spot_check;
 	const int64_t now_ms = clock_mono_ms();
 
-	if (!check->is_running && now_ms >= check->next_ms &&
-	    (now_ms < atomic_load(&check->watched_until_ms) || atomic_load(&check->n_doubted) > 0))
+	if (!check->is_running && now_ms >= check->next_ms && is_due(check, now_ms))
 		begin(check);
+}
+
+void spot_check_problems(struct cluster *cluster, struct problems *problems)
+{
+	const struct spot_check *check = cluster->spot_check;
+
+	pthread_mutex_lock(&cluster->lock);
+	for (size_t i = 0; i < check->n_failed; i++)
+		problems_add(problems, PROBLEM_PEER_KUBO_DOWN,
+			     fact_peer("peer", &check->failed[i]));
+	pthread_mutex_unlock(&cluster->lock);
 }

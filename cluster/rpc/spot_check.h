@@ -19,6 +19,7 @@
 
 #include "cluster/members/copy_rule.h"
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct cluster;
 
@@ -31,7 +32,8 @@ int spot_check_new(struct cluster *cluster);
 /* Frees cluster.spot_check, which may be NULL. */
 void spot_check_free(struct cluster *cluster);
 
-/* Repeats the check while somebody calls spot_check_watch. Called at each tick. */
+/* Repeats the check while somebody calls spot_check_watch, or a Go peer is a member. Called at
+ * each tick. */
 void spot_check_tick(struct cluster *cluster);
 
 /* Records that the pin @serial was added or changed. */
@@ -52,3 +54,7 @@ bool spot_check_facts(const struct cluster *cluster, const struct peerid *peer,
 /* Returns the number of holders outside maintenance whose copies did not count at the last check,
  * and has the check repeated for the next two hours. Any thread may call it. */
 unsigned spot_check_watch(struct cluster *cluster);
+
+/* Reports the Go peers whose Kubo has not confirmed their copies for a minute. Any thread may call
+ * it. */
+void spot_check_problems(struct cluster *cluster, struct problems *problems);

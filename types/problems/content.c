@@ -31,6 +31,17 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 			   "too few peers.",
 		.see = "docs/files.md#keep-a-folder-in-two-copies",
 	},
+	[PROBLEM_PEER_KUBO_DOWN] = {
+		"peer_kubo_down", SEVERITY_WARNING,
+		"the copies on {peer} do not count, because its Kubo does not answer, or has lost "
+		"pins",
+		{ { ": ", "start Kubo on that machine, and read the log of ipfs-cluster-service "
+			  "there" } },
+		.meaning = "A peer that runs `ipfs-cluster-service` is up, but its Kubo has not "
+			   "confirmed its copies for a minute. Usually that Kubo is stopped. A "
+			   "peer that runs pinfs reports this itself, as `kubo_down`.",
+		.see = "docs/monitoring.md#which-copies-count",
+	},
 	[PROBLEM_NO_HOLDER] = {
 		"no_holder", SEVERITY_WARNING,
 		"this peer holds no copies, and knows no peer that does, so it keeps only what "
