@@ -43,6 +43,9 @@ struct repins {
 	uint64_t revision;
 	/* The pinset's revision when repin.c last checked whether a pass is due. */
 	uint64_t seen_revision;
+	/* The serial of the first change that neither a pass nor replicas_changes_matter has seen.
+	 */
+	uint64_t changes_from;
 	/* No pins are reallocated automatically before this time. It gives the other members time
 	 * to appear after this peer has started, or a partition has ended. */
 	uint64_t settled_ms;

@@ -103,6 +103,11 @@ void replicas_scan_clear(struct replicas_scan *scan);
  * and sets scan->end after the last pin. Returns 0 or -errno. */
 int replicas_scan(struct replicas_scan *scan);
 
+/* Returns whether a scan may find something new among the pins that were added or changed since the
+ * serial *@from, with the members in @view. It takes only milliseconds, and so says yes to
+ * thousands of changes without a look. Advances *@from to the present. */
+bool replicas_changes_matter(struct cluster *cluster, struct candidates_view *view, uint64_t *from);
+
 /*
  * Records in the store which of its failed pins this peer has moved to other peers. Later scans do
  * not move these pins again; otherwise a pin that no peer can fetch would circulate forever. The
