@@ -23,6 +23,7 @@
 #define RETRIES_AT_ONCE 16 /* A member accepts only a limited number of calls at a time. */
 #define CATCH_UP_MS timer_ms("archive_catch_up", 30000)
 #define CATCH_UP_CHECK_MS 20
+#define READY_MS timer_ms("archive_ready", 3 * 60 * 1000)
 #define CHANGES_MS timer_ms("archive_changes", 60000)
 
 /* ---- requests ---- */
@@ -157,10 +158,25 @@ int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e)
 
 /* ---- the pinset ---- */
 
+/* Nobody waits for a daily save, so it can also wait for a quorum. */
+static bool is_worth_waiting(const struct archive_peer *peer)
+{
+	return peer->job->tickets[0] ? !cluster_is_ready(peer->cluster)
+				     : cluster_awaits_announcement(peer->cluster);
+}
+
 int archive_await_pinset(const struct archive_peer *peer, struct err *e)
 {
-	const int64_t until_ms = clock_mono_ms() + CATCH_UP_MS;
+	int64_t until_ms = clock_mono_ms() + READY_MS;
 
+	while (is_worth_waiting(peer) && clock_mono_ms() < until_ms) {
+		const int r = archive_pause(peer, CATCH_UP_CHECK_MS, e);
+
+		if (r < 0)
+			return r;
+		archive_job_touch(peer->job);
+	}
+	until_ms = clock_mono_ms() + CATCH_UP_MS;
 	while (cluster_complete(peer->cluster, NULL) < 0 || !cluster_caught_up(peer->cluster)) {
 		const int r = archive_pause(peer, CATCH_UP_CHECK_MS, e);
 

@@ -26,7 +26,9 @@ int archive_ask_retries(const struct archive_peer *peer, const struct cid *cids,
 int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e);
 
 /* Waits for up to 30 seconds until this peer has the pinset, with the changes that are on their way
- * to it. Returns 1 if it has, 0 if not, or the reason of a cancellation. */
+ * to it. Before that, it waits for up to 3 minutes until a member has announced its changes, and
+ * for a daily save until this peer is ready. Returns 1 if it has, 0 if not, or the reason of a
+ * cancellation. */
 int archive_await_pinset(const struct archive_peer *peer, struct err *e);
 
 /* Waits for up to a minute until the changes that this peer's files/ has now are stored. Appends

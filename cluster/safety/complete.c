@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/options.h"
 #include "cluster/members/others.h"
 #include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete_ask.h"
@@ -22,6 +23,7 @@
 #define ID_TEXT (2 * STORE_ID_BYTES)
 #define DISCOVERY_MS 60000 /* time that other peers need to discover a new peer */
 #define CONNECT_MS 3000    /* time needed to connect to running peers with known addresses */
+#define NOT_RESUMED INT64_MIN
 
 /* The ID in store-id in the state COMPLETE_NEW: no store of this peer has had the pinset yet. */
 static const char no_id[] = "00000000000000000000000000000000";
@@ -223,6 +225,7 @@ int complete_new(struct cluster *cluster)
 
 	if (!complete)
 		return -ENOMEM;
+	atomic_store(&complete->resumed_ms, NOT_RESUMED);
 	complete->path = path_join(cluster->opt.config_folder, CLUSTER_STORE_ID);
 	if (!complete->path)
 		return -ENOMEM;
@@ -266,6 +269,8 @@ void complete_check(struct cluster *cluster)
 
 void cluster_expect_pins(struct cluster *cluster, bool lacks)
 {
+	if (has_pins(cluster->opt.store) && cluster_known_others(cluster) > 0)
+		atomic_store(&cluster->complete->resumed_ms, clock_mono_ms());
 	if (cluster_is_blank(cluster)) /* a raft peer that has no cluster yet, or has lost it */
 		lacks |= !has_pins(cluster->opt.store);
 	handle_event(cluster, lacks ? COMPLETE_ON_PINS_LACKING : COMPLETE_ON_PEER_CHECK);
@@ -441,6 +446,36 @@ bool cluster_caught_up(const struct cluster *cluster)
 	       (cluster_has_peerset(cluster) ||
 		is_complete(atomic_load(&cluster->complete->state))) &&
 	       (!cluster->consensus || cluster->consensus->ops->caught_up(cluster->consensus));
+}
+
+static bool stop_at_source(void *has_source, const struct member *member)
+{
+	*(bool *)has_source = member->connected && member->trusted;
+	return !*(bool *)has_source;
+}
+
+/* The wait has a limit, because a member omits the heads that others have announced. */
+bool cluster_awaits_announcement(const struct cluster *cluster)
+{
+	const int64_t resumed_ms = atomic_load(&cluster->complete->resumed_ms);
+	const int64_t waited = clock_mono_ms() - resumed_ms;
+	struct consensus_sync sync;
+	bool has_source = false;
+
+	if (resumed_ms == NOT_RESUMED || !cluster->consensus || !cluster_sync(cluster, &sync) ||
+	    sync.last_heard_s > 0 || waited > cluster->opt.crdt->rebroadcast_interval_ms * 3 / 2)
+		return false;
+	cluster_each_member(cluster, stop_at_source, &has_source);
+	return has_source || waited < CONNECT_MS;
+}
+
+/* The engine counts the blocks of an announcement before it counts the announcement, so the order
+ * of the two questions matters. */
+bool cluster_is_ready(const struct cluster *cluster)
+{
+	return !cluster->opt.offline && store_writable(cluster->opt.store) == 0 &&
+	       cluster_complete(cluster, NULL) == 0 && !cluster_awaits_announcement(cluster) &&
+	       cluster_caught_up(cluster) && cluster_blocked(cluster, NULL) == 0;
 }
 
 bool cluster_is_in_step(const struct cluster *cluster)

@@ -60,6 +60,15 @@ bool cluster_store_missing(const struct cluster *cluster);
  * announced or committed. */
 bool cluster_caught_up(const struct cluster *cluster);
 
+/* Returns whether this crdt peer has started with pins, and no member has announced its changes
+ * yet. ipfs-cluster-service does that only at its next rebroadcast. The wait ends after one and a
+ * half rebroadcast intervals, or after 3 seconds while no trusted peer is connected. */
+bool cluster_awaits_announcement(const struct cluster *cluster);
+
+/* Returns whether the pinset is current, and can be changed. That is health/ready, apart from what
+ * concerns only the mount. */
+bool cluster_is_ready(const struct cluster *cluster);
+
 /* Returns whether this peer has caught up with a source outside of its store: another peer, or the
  * raft log. A crdt peer that is alone has no such source. */
 bool cluster_is_in_step(const struct cluster *cluster);

@@ -31,6 +31,9 @@ struct complete {
 	/* When this peer began to wait for the pins of other peers, or 0 if that was before this
 	 * process started. The timeouts in enum complete_condition count from this time. */
 	uint64_t waiting_since_ms;
+	/* When the network started (clock_mono_ms), if this peer had pins and knew other peers
+	 * then. They may have changed the pins while it was stopped. */
+	_Atomic int64_t resumed_ms;
 
 	/* True if this peer may be behind the other peers although its pinset is complete:
 	 * - ipfs-cluster-service has run in place of pinfs, and the pins have yet to be compared.

@@ -236,13 +236,14 @@ void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
 {
 	if (dag->closing)
 		return;
-	pthread_mutex_lock(&dag->lock);
-	dag->state.last_heard_s = clock_now_s();
-	pthread_mutex_unlock(&dag->lock);
 	if (n > 0)
 		remember_last(dag, heads, n);
 	retry_unavailable(dag, DAG_FETCH_MS);
 	add_heads(dag, heads, n, author, from);
+	/* Another thread that sees this time must also see that the blocks are coming. */
+	pthread_mutex_lock(&dag->lock);
+	dag->state.last_heard_s = clock_now_s();
+	pthread_mutex_unlock(&dag->lock);
 }
 
 void dag_retry(struct dag *dag)

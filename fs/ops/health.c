@@ -1,7 +1,5 @@
 /* health/ready, health/problems and health/problems.json: whether the peer works, and if not, what
  * to do. */
-#include "cluster/context/options.h"
-#include "cluster/members/others.h"
 #include "cluster/safety/complete.h"
 #include "folders/folders.h"
 #include "fs/ops/views.h"
@@ -10,10 +8,7 @@
 
 static bool is_ready(struct fs *fs)
 {
-	return !cluster_options(fs->cluster)->offline && !fs->opt.read_only &&
-	       store_writable(fs->store) == 0 && !atomic_load(&fs->frozen) &&
-	       cluster_complete(fs->cluster, NULL) == 0 && cluster_caught_up(fs->cluster) &&
-	       cluster_blocked(fs->cluster, NULL) == 0;
+	return !fs->opt.read_only && !atomic_load(&fs->frozen) && cluster_is_ready(fs->cluster);
 }
 
 static int render_ready(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
