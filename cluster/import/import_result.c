@@ -85,6 +85,28 @@ static void warn_of_folders(const char *text, const struct import_names *list, s
 		buf_printf(out, " and %llu more", (unsigned long long)(list->n - named));
 }
 
+static void warn_of_cluster(const struct import_result *result, struct buf *out)
+{
+	if (result->shortage.no_holder > 0)
+		buf_printf(out,
+			   "%spins that get no holder in this cluster, so that no machine fetches "
+			   "them: %llu; after the import, run echo 1 > peers/repin",
+			   out->len > 0 ? "; " : "",
+			   (unsigned long long)result->shortage.no_holder);
+	if (result->shortage.too_few > 0)
+		buf_printf(out,
+			   "%spins that get fewer holders than replication_factor_min: %llu; when "
+			   "enough machines are up, run echo 1 > peers/repin",
+			   out->len > 0 ? "; " : "", (unsigned long long)result->shortage.too_few);
+	if (result->was_behind)
+		buf_printf(
+		    out,
+		    "%shealth/ready was 0, so this peer may have lacked changes of other "
+		    "peers, which can undo a part of the import; when it is 1, copy the dump "
+		    "to state/check",
+		    out->len > 0 ? "; " : "");
+}
+
 /* Options that a listing lacks are lost when it is imported. */
 static json_t *warning_json(const struct import_result *result)
 {
@@ -122,6 +144,7 @@ static json_t *warning_json(const struct import_result *result)
 		buf_printf(&text, "; to get one back, take a TIME from ls files/NAME~versions, and "
 				  "run mv files/NAME~versions/TIME files/NAME");
 	}
+	warn_of_cluster(result, &text);
 	ret = text.len > 0 ? json_stringn((const char *)text.data, text.len) : NULL;
 	buf_deinit(&text);
 	return ret;

@@ -10,6 +10,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/import/import.h"
+#include "cluster/members/seen.h"
 #include "cluster/safety/complete.h"
 #include "http/internal.h"
 #include "tests/lib/store_fixture.h"
@@ -51,6 +52,7 @@ static inline int front_fix_begin(void **state)
 	f.cluster.opt.config_folder = f.cluster.opt.data_folder = f.store.folder;
 	assert_int_equal(0, complete_new(&f.cluster));
 	assert_int_equal(0, imports_new(&f.cluster));
+	assert_int_equal(0, seen_new(&f.cluster));
 	f.front.opt.cluster = &f.cluster;
 	f.front.n_servers = 1;
 	*s = (struct http_server){ .front = &f.front,
@@ -84,6 +86,7 @@ static inline int front_fix_end(void **state)
 	assert_int_equal(0, uv_loop_close(&f->front.loop));
 	complete_free(&f->cluster);
 	imports_free(&f->cluster);
+	seen_free(&f->cluster);
 	store_fix_teardown(&f->store);
 	return 0;
 }
