@@ -107,6 +107,7 @@ static int ask_others(struct call *call, const struct node_ops *ops, struct hand
 	const struct call_after after = { .reply = REPLY_OPEN,
 					  .handle = handle,
 					  .then = ops->answered,
+					  .never_fails = ops->always_answers,
 					  .busy = &handle->opening };
 	struct cluster_request *rq = ops->ask(call, handle);
 	int r = rq ? call_post(call, rq, &after) : -ENOMEM;
@@ -124,7 +125,7 @@ int text_open(struct call *call, uint64_t ino, struct handle *handle)
 
 	if (ops->ask && open_writes(handle->flags)) /* Its text is for what the program writes. */
 		return 0;
-	if (ops->ask && !is_prepared(call, ino) && (ops->asks_alone || view_others(call->fs)) &&
+	if (ops->ask && !is_prepared(call, ino) && (ops->always_answers || view_others(call->fs)) &&
 	    ask_others(call, ops, handle) == CALL_LATER)
 		return CALL_LATER;
 	if (ino & NODE_PRIVATE)

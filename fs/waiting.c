@@ -176,6 +176,22 @@ static void waiting_answer(struct waiting *waiting, int status)
 	}
 }
 
+/* Answers as after a success, although the request has failed with @code, or still runs. The end of
+ * the request then concerns nobody. */
+static void answer_anyway(struct waiting *waiting, int code)
+{
+	if (waiting->req) {
+		waiting->after.then(waiting->after.handle, waiting->rq, code);
+		end_busy(waiting);
+		waiting_answer(waiting, 0);
+	}
+	end_busy(waiting);
+	handle_unref(waiting->after.handle);
+	waiting->after = (struct call_after){ .reply = REPLY_NOTHING };
+	waiting->req = NULL;
+	waiting->recorded = true;
+}
+
 /* ---- restoring pins that a program has removed and not written again ---- */
 
 /* Posts a request that restores the removed pin. Returns false if out of memory. */
@@ -269,6 +285,8 @@ static void request_done(struct cluster_request *rq, int status) /* loop's threa
 	bool repeats = will_repeat(waiting, status), restores;
 
 	waiting_remove(waiting);
+	if (status < 0 && waiting->after.never_fails)
+		answer_anyway(waiting, status);
 	record_refusal(waiting, status, repeats);
 	if (!waiting->restores)
 		note_result(waiting, status);
@@ -338,6 +356,10 @@ static void waiting_time_out(struct waiting *waiting)
 	const char *cause = "the disk is slow, or a long operation is running";
 	char reason[sizeof(e.msg) + 128];
 
+	if (waiting->after.never_fails) {
+		answer_anyway(waiting, -ETIMEDOUT);
+		return;
+	}
 	if (waiting->rq->lasts_while_awaited) {
 		answer_early(waiting, -ETIMEDOUT,
 			     waiting->fs->waiting->is_open ? FS_REQUEST_LIMIT_REASON

@@ -97,6 +97,7 @@ struct cluster {
 
 	/* The state of each feature. Each struct is private to the module that defines it. */
 	struct balance *balance;
+	struct census *census;
 	struct choices *choices;
 	struct complete *complete;
 	struct damaged_files *damaged_files;

@@ -78,7 +78,7 @@ enum cluster_verb {
 	 * content (members/no_copies.h). */
 	CLUSTER_ERRORS,
 	/* Lists the wanted copies that do not exist. The answer is the whole text of
-	 * status/missing. */
+	 * status/missing, in which a failure is a line too. */
 	CLUSTER_MISSING,
 	/* Fetches the statuses of pins from the other members (rpc/query.h). */
 	CLUSTER_STATUSES,

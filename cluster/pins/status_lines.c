@@ -1,6 +1,7 @@
 #include "cluster/pins/status_lines.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/context/context.h"
@@ -40,15 +41,38 @@ int status_lines_add(const struct status_line *line, struct buf *out)
 				  line->name.n, line->is_earlier_version ? "true" : "false");
 }
 
+static int end_line(const char *error, const char *remedy, struct buf *out)
+{
+	if (!remedy)
+		return json_print(out, "\"error\":%s}\n", error);
+	return json_print(out, "\"error\":%s,\"remedy\":%s}\n", error, remedy);
+}
+
 int status_lines_add_peer(const struct cluster *cluster, const struct peerid *peer,
-			  const char *error, struct buf *out)
+			  const char *error, const char *remedy, struct buf *out)
 {
 	char name[PEER_NAME_MAX];
+	int r;
 
 	cluster_peer_name(cluster, peer, name);
-	return json_print(
-	    out, "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\",\"error\":%s}\n",
-	    peerid_text(peer).s, name, error);
+	r = json_print(out, "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\",",
+		       peerid_text(peer).s, name);
+	return r < 0 ? r : end_line(error, remedy, out);
+}
+
+int status_lines_add_general(const char *error, const char *remedy, struct buf *out)
+{
+	const int r = buf_byte(out, '{');
+
+	return r < 0 ? r : end_line(error, remedy, out);
+}
+
+int status_lines_add_unknown(const char *reason, struct buf *out)
+{
+	char error[STATUS_ERROR_MAX];
+
+	snprintf(error, sizeof(error), "not known yet: %s", reason);
+	return status_lines_add_general(error, "read this file again", out);
 }
 
 /* ---- the pins of this peer ---- */
@@ -128,6 +152,7 @@ int status_lines_add_own(const struct cluster *cluster, const struct store_txn *
 		if (r < 0)
 			return r;
 	}
-	*ret_unlisted = n_listed < max ? 0 : total - n_listed;
+	/* A pin is in neither list if its fetch begins between the two. */
+	*ret_unlisted = n_listed > 0 && n_listed < max ? 0 : total - n_listed;
 	return 0;
 }

@@ -27,9 +27,17 @@ struct status_line {
 /* Appends @line to @out. Returns 0 or -errno. */
 int status_lines_add(const struct status_line *line, struct buf *out);
 
-/* Appends a line that gives @error for all copies of @peer. Returns 0 or -errno. */
+/* Appends a line that gives @error for all copies of @peer. @remedy says what to do, and is NULL if
+ * @error does. Returns 0 or -errno. */
 int status_lines_add_peer(const struct cluster *cluster, const struct peerid *peer,
-			  const char *error, struct buf *out);
+			  const char *error, const char *remedy, struct buf *out);
+
+/* Works like status_lines_add_peer, for a line that is about no single pin or peer. */
+int status_lines_add_general(const char *error, const char *remedy, struct buf *out);
+
+/* Appends the line that the copies could not be checked, because of @reason. Returns 0 or
+ * -errno. */
+int status_lines_add_unknown(const char *reason, struct buf *out);
 
 /* Appends up to @max lines for the pins whose status on this peer has its bit (1 << status) in
  * @statuses. Sets *ret_unlisted to the number of further such pins. Returns 0 or -errno. */

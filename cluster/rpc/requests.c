@@ -29,15 +29,27 @@
 /* Size limit of the answer to CLUSTER_ERRORS. Further pins are only counted. */
 #define LINES_BYTES_MAX (16u << 20)
 
+struct member_list {
+	struct buf *peers;
+	int status;
+};
+
 static bool add_member(void *arg, const struct member *member)
 {
-	return !member->present || buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
+	struct member_list *list = arg;
+
+	if (member->present)
+		list->status = buf_append(list->peers, &member->peer, sizeof(member->peer));
+	return list->status == 0;
 }
 
-void ask_add_members(const struct cluster *cluster, struct buf *peers)
+int ask_add_members(const struct cluster *cluster, struct buf *peers)
 {
+	struct member_list list = { .peers = peers };
+
 	if (cluster->members)
-		members_each(cluster->members, add_member, peers);
+		members_each(cluster->members, add_member, &list);
+	return list.status;
 }
 
 /* ---- CLUSTER_ERRORS: the pins in error of the other members as JSON lines, in the order of
@@ -143,7 +155,7 @@ static void errors_on_done(void *arg, struct fanout_peer *peers, size_t n)
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (peers[i].end == FANOUT_FAILED &&
 		    !errors_excuses_silence(rq->cluster, &peers[i].peer))
-			r = status_lines_add_peer(rq->cluster, &peers[i].peer, peers[i].error,
+			r = status_lines_add_peer(rq->cluster, &peers[i].peer, peers[i].error, NULL,
 						  &rq->answer);
 	request_end(rq, r);
 }
@@ -157,10 +169,8 @@ void errors_ask_start(struct cluster_request *rq)
 				     .value = errors_on_value,
 				     .done = errors_on_done,
 				     .arg = rq };
-	int r;
+	const int r = listing_start(rq->cluster, &call, ask_add_members(rq->cluster, &call.peers));
 
-	ask_add_members(rq->cluster, &call.peers);
-	r = listing_start(rq->cluster, &call, 0);
 	if (r < 0)
 		request_end(rq, r);
 }

@@ -43,5 +43,5 @@ void repo_ask_start(struct cluster_request *rq);
 void graph_ask_start(struct cluster_request *rq);
 
 /* Appends a struct peerid to @peers for each current member other than this peer. The handlers use
- * it to list the recipients of their remote calls. */
-void ask_add_members(const struct cluster *cluster, struct buf *peers);
+ * it to list the recipients of their remote calls. Returns 0 or -errno. */
+int ask_add_members(const struct cluster *cluster, struct buf *peers);

@@ -18,6 +18,17 @@
 
 #define ERRORS_SHOWN 20000 /* limit of the lines about this peer's pins */
 
+/* The request has its own timeouts, which are long for the lists of Go peers. */
+static struct cluster_request *new_query(struct handle *handle, enum cluster_verb verb)
+{
+	struct cluster_request *rq = cluster_request_new(verb);
+
+	handle->mtime_ns = clock_now_ns();
+	if (rq)
+		rq->lasts_while_awaited = true;
+	return rq;
+}
+
 /* ---- status/errors ---- */
 
 static int write_unpins(struct call *call, struct buf *out)
@@ -109,9 +120,8 @@ static void others_answered(struct handle *handle, struct cluster_request *rq, i
 
 static struct cluster_request *ask_errors(struct call *call, struct handle *handle)
 {
-	struct cluster_request *rq = cluster_request_new(CLUSTER_ERRORS);
+	struct cluster_request *rq = new_query(handle, CLUSTER_ERRORS);
 
-	handle->mtime_ns = clock_now_ns();
 	if (rq && render_own(call, &handle->text, &rq->errors.n_unlisted) == 0)
 		return rq;
 	cluster_request_free(rq);
@@ -121,22 +131,23 @@ TEXT_OPS(errors, .asks = true, .ask = ask_errors, .answered = others_answered);
 
 /* ---- status/missing ---- */
 
-/* The text is only known from a request. */
+/* Programs normally get the answer to a request instead. */
 static int render_missing(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	return 0;
+	return status_lines_add_unknown("the peers could not be asked", out);
 }
 
 static struct cluster_request *ask_missing(struct call *call, struct handle *handle)
 {
-	handle->mtime_ns = clock_now_ns();
-	return cluster_request_new(CLUSTER_MISSING);
+	return new_query(handle, CLUSTER_MISSING);
 }
 
 static void missing_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
 	if (status == 0)
-		buf_append(&handle->text, rq->answer.data, rq->answer.len);
+		status = buf_append(&handle->text, rq->answer.data, rq->answer.len);
+	if (status < 0 && status_lines_add_unknown(strerror(-status), &handle->text) < 0)
+		atomic_store(&handle->abandoned, true); /* The retry gets render_missing. */
 }
-TEXT_OPS(missing, .asks = true, .asks_alone = true, .ask = ask_missing,
+TEXT_OPS(missing, .asks = true, .always_answers = true, .ask = ask_missing,
 	 .answered = missing_answered);

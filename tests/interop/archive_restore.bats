@@ -53,6 +53,23 @@ collects() {
 	done
 }
 
+@test "after a restore on one machine, status/missing becomes empty, also with a folder of two copies" {
+	cluster_start
+	noise "$F1/notes/a" 1000
+	store notes
+	wait_for 30 sh -c "echo 2 notes >'$M/status/copies'"
+	noise "$F1/notes/b" 1000
+	store notes
+	save_all
+	lose_all
+	members=(1)
+	holder_start 1
+	archive_do restore "$B"
+	wait_for 60 is_complete
+	jq -es 'any(.name == "notes" and .replication_factor_min == 2 and (.allocations | length) == 1)' "$M/state/export"
+	[ "$(cat "$F1"/notes/* | wc -c)" = 2000 ]
+}
+
 @test "heal supplies blocks that all peers have lost, also to a newer version, and changes no pin" {
 	cluster_start
 	noise "$F1/notes/lost" 1000

@@ -16,9 +16,10 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/members/seen.h"
 #include "cluster/pins/go_peers.h"
 #include "cluster/pins/pin_status.h"
-#include "cluster/replicas/replicas.h"
+#include "cluster/replicas/census.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/listing.h"
 #include "cluster/rpc/query.h"
@@ -26,6 +27,7 @@
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/rpc/spot_check.h"
+#include "cluster/safety/complete.h"
 #include "tests/lib/store_fixture.h"
 #include "tracker/kubo.h"
 #include "tracker/space.h"
@@ -42,6 +44,7 @@ struct gorpc_request {
 	unsigned peer;
 	struct gorpc_handler handler;
 	const char *method;
+	uint64_t timeout_ms;
 	uint32_t filter; /* the argument of StatusAll */
 };
 
@@ -49,6 +52,7 @@ static struct gorpc_request requests[LISTING_CHECKS_MAX + 2];
 static size_t n_requests;
 static unsigned unreachable; /* one bit per peer */
 static unsigned alive;
+static int64_t away_until_ns;   /* the maintenance of all peers */
 static _Atomic int64_t mono_ms; /* also read on the writer's thread */
 static int ended;               /* the status; 1: not called yet */
 static uint64_t left_out;       /* the number of the request when it ended */
@@ -88,6 +92,7 @@ int gorpc_call(struct gorpc *g, const struct peerid *id, const char *service, co
 		.peer = number(id),
 		.handler = *handler,
 		.method = method,
+		.timeout_ms = timeout_ms,
 	};
 	if (streaming)
 		assert_int_equal(
@@ -163,7 +168,7 @@ bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const str
 
 int64_t cluster_away_until(const struct cluster *c, const struct peerid *peer)
 {
-	return 0;
+	return away_until_ns;
 }
 
 bool cluster_find_member(const struct cluster *c, const struct peerid *peer,
@@ -194,9 +199,32 @@ bool cluster_pin_waits(const struct cluster *c, enum status status, char out[STA
 	return false;
 }
 
-bool cluster_replicas(struct cluster *c, struct cluster_replicas *ret)
+bool cluster_is_ready(const struct cluster *c)
+{
+	return true;
+}
+
+bool seen_is_up(const struct cluster *c, const struct peerid *peer)
+{
+	return alive & 1u << number(peer);
+}
+
+static struct census_result census;
+static int census_status;
+
+void census_start(struct cluster *c, struct census_waiter *waiter)
+{
+	waiter->done(waiter, census_status, census_status == 0 ? &census : NULL);
+}
+
+bool census_discard(struct cluster *c)
 {
 	return false;
+}
+
+uint64_t census_pins_of(const struct census_result *result, const struct peerid *peer)
+{
+	return result->n_holders > 0 && peerid_equal(&result->holders->peer, peer);
 }
 
 void spot_check_start(struct cluster *c, spot_check_done done, void *arg)
@@ -254,11 +282,15 @@ struct fix {
 
 static int setup(void **state)
 {
+	static const struct cluster_config config;
 	struct fix *f = calloc(1, sizeof(*f));
 
 	assert_non_null(f);
 	n_requests = recovered = 0;
 	unreachable = 0;
+	away_until_ns = census_status = 0;
+	census = (struct census_result){ 0 };
+	f->c.opt.config = &config;
 	alive = 1u << 2 | 1u << 7;
 	mono_ms = 1000000;
 	store_fix_setup(&f->s);
@@ -296,8 +328,9 @@ static int teardown(void **state)
 static void store_pin(struct fix *f)
 {
 	struct store_txn *t = store_fix_write(&f->s);
+	const uint64_t serial = store_fix_set(t, &f->pin, 1);
 
-	store_fix_set(t, &f->pin, 1);
+	assert_int_equal(0, status_put(t, serial, &(struct status_row){ .status = STATUS_REMOTE }));
 	assert_int_equal(0, store_commit(t));
 }
 
@@ -517,6 +550,51 @@ static void assert_missing(struct fix *f, const char *status)
 	assert_int_equal(0, ended);
 	assert_int_equal(0, buf_terminate(&f->query.rq.answer));
 	assert_non_null(strstr((char *)f->query.rq.answer.data, status));
+}
+
+TEST_WITH(a_go_peer_gets_time_for_its_list_and_a_timeout_spoils_no_other_answer, setup, teardown)
+{
+	struct fix *f = *state;
+
+	begin_missing(f, PIN_DEPTH_RECURSIVE);
+	assert_int_equal(GO_PEER, requests[0].peer);
+	assert_true(requests[0].timeout_ms >= 60000);
+	assert_int_equal(FANOUT_MS, requests[1].timeout_ms);
+	fail_call(0, -ETIMEDOUT, 0, "no response");
+	fail_call(1, 0, 0, "");
+	assert_missing(f, "no response");
+	buf_deinit(&f->query.rq.answer);
+	begin(f);
+	answer(2, &pinned);
+	answer(3, &pinned);
+	assert_replies(f, "2 pinned |7 pinned |");
+}
+
+TEST_WITH(a_holder_in_maintenance_has_a_line_as_soon_as_it_is_silent, setup, teardown)
+{
+	struct census_holder holder = { .peer = peer(7), .pins = 3 };
+	struct fix *f = *state;
+
+	census = (struct census_result){ .holders = &holder, .n_holders = 1 };
+	away_until_ns = NS_PER_S;
+	unreachable = alive;
+	begin_missing(f, PIN_DEPTH_RECURSIVE);
+	assert_missing(f, "in maintenance until 1970-01-01T00:00:01Z; pins allocated to it: 3");
+}
+
+TEST_WITH(what_could_not_be_established_is_a_line_and_no_error, setup, teardown)
+{
+	struct fix *f = *state;
+
+	alive = 0;
+	census_status = -EIO;
+	begin_missing(f, PIN_DEPTH_RECURSIVE);
+	assert_missing(f, "not known yet: Input/output error");
+	buf_deinit(&f->query.rq.answer);
+	census_status = -EINPROGRESS;
+	ended = 1;
+	missing_start(&f->query.rq);
+	assert_missing(f, "still counting");
 }
 
 TEST_WITH(direct_pins_that_a_go_peer_has_are_not_missing_however_many_they_are, setup, teardown)
