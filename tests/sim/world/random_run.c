@@ -394,6 +394,20 @@ static void read_the_reports(struct machine *machine)
 	reports_check(machine);
 }
 
+/* Often, a folder is first given to certain machines, and another machine stops. The wait outlasts
+ * its pings. */
+static void wait_for_all_copies(struct machine *machine)
+{
+	struct machine *other = any_member();
+
+	if (other != machine && peer_of(other) && choose(3)) {
+		choose_copies(machine);
+		wait_for(choose_duration(20 * SECOND, 40 * SECOND));
+		stop(other);
+	}
+	reports_await_copies(machine, 45 * SECOND);
+}
+
 static void look_for_problems(struct machine *machine)
 {
 	expect_problem_if_stuck();
@@ -558,6 +572,7 @@ static const struct step {
 	{ stay_away, 6, OPTIONAL | ANY_STATE },
 	{ expect_quick_arrival, 8, ANY_STATE },
 	{ read_the_reports, 40 },
+	{ wait_for_all_copies, 30, OPTIONAL },
 	{ look_for_problems, 15, ANY_STATE },
 	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY | HARMS },
 	{ export_or_import, 25, OPTIONAL },

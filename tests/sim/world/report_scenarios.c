@@ -1,6 +1,7 @@
 /* Scenarios in which the rules 8 to 10 of the judge apply. */
 #include <string.h>
 
+#include "tests/sim/world/choice_steps.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/reports.h"
@@ -88,6 +89,54 @@ static void in_raft_mode_too_a_copy_needs_its_pin(void)
 {
 	peers_use_raft();
 	a_copy_does_not_count_if_its_holder_cannot_store_the_pin();
+}
+
+/* ---- an empty status/missing ---- */
+
+static void expect_missing(struct machine *reader, bool is_missing)
+{
+	if (reports_await_copies(reader, 2 * MINUTE) == is_missing)
+		wrong("status/missing of %s should %s", reader->name,
+		      is_missing ? "have lines all the time" : "become empty");
+}
+
+static void share_a_folder_in_two_copies(void)
+{
+	share_a_folder(2);
+	need(set_copies(alice, "trip", "2"));
+	settle();
+	wait_for(REPORTS_GRACE);
+	expect_missing(alice, false);
+}
+
+static void a_wait_for_all_copies_does_not_end_while_a_holder_is_down(void)
+{
+	share_a_folder_in_two_copies();
+	stop(bob);
+	expect_missing(alice, true);
+	start(bob);
+	expect_missing(alice, false);
+}
+
+static void nor_does_it_end_just_after_a_start_of_the_reader(void)
+{
+	share_a_folder_in_two_copies();
+	stop(bob);
+	stop(alice);
+	start(alice);
+	expect_missing(alice, true);
+	settle();
+}
+
+static void a_sleeping_machine_needs_no_copy_of_a_folder_for_all_machines(void)
+{
+	share_a_folder(2);
+	stop(bob);
+	expect_missing(alice, false);
+	stop(alice);
+	start(alice);
+	expect_missing(alice, false);
+	settle();
 }
 
 /* Alice pins the version, and loses her Kubo before bob can ask her. His query must not time out,
@@ -264,6 +313,9 @@ const struct scenario report_scenarios[] = {
 	SCENARIO(an_automatic_collection_that_finds_no_kubo_is_no_lasting_problem),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_kubo),
 	SCENARIO(in_raft_mode_too_a_copy_needs_its_pin),
+	SCENARIO(a_wait_for_all_copies_does_not_end_while_a_holder_is_down),
+	SCENARIO(nor_does_it_end_just_after_a_start_of_the_reader),
+	SCENARIO(a_sleeping_machine_needs_no_copy_of_a_folder_for_all_machines),
 	SCENARIO(the_report_names_a_missing_file_and_the_machine_that_may_have_it),
 	SCENARIO(an_interrupted_upload_is_not_reported_as_a_loss),
 	SCENARIO(survivors_that_have_never_met_are_told_to_add_an_address),

@@ -26,6 +26,7 @@ static const char *const names[COUNTER_NR] = {
 	[RULE_COVER] = "6.cover",
 	[RULE_STATE] = "7.state",
 	[RULE_REPORT] = "8.report",
+	[RULE_NOTHING_MISSING] = "8.nothing_missing",
 	[RULE_NO_PROBLEM] = "9.no_problem",
 	[RULE_STUCK] = "10.stuck",
 	[RULE_HOLE_LISTED] = "11.listed",
