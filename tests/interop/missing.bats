@@ -187,10 +187,10 @@ pair() {
 	wait_for 30 all_exist
 }
 
-# go_pair [FILTER]: starts pinfs on host 1, and a Go peer with this filter for its configuration on host 2.
+# go_pair: starts pinfs on host 1, which can wait long for an announcement, and a Go peer on host 2.
 go_pair() {
 	ours_init 1 '.consensus.crdt.rebroadcast_interval = "10m"'
-	go_init 2 "${1:-.}"
+	go_init 2
 	peers_know 1 2
 	go_start 2
 	ours_start 1

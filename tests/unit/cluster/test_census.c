@@ -217,3 +217,17 @@ TEST_WITH(no_series_of_changes_hides_a_holder_and_a_new_scan_is_exact, setup, te
 		}
 	}
 }
+
+TEST_WITH(only_a_new_pin_that_lacks_a_holder_causes_a_scan_for_the_problems, setup, teardown)
+{
+	struct fix *f = *state;
+
+	f->config.disable_repinning = true;
+	open_cluster(f);
+	see_peers(f, 4);
+	come_to_rest(f);
+	put(f, 1, 1, 2, "12");
+	assert_false(run_next_pass(f));
+	put(f, 1, 1, 2, "15");
+	assert_true(run_next_pass(f));
+}
