@@ -82,6 +82,16 @@ bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t fi
 	return retry;
 }
 
+bool retry_is_outdated(struct retries *retries, pid_t thread, uid_t uid, uint64_t file,
+		       uint64_t pinset_revision)
+{
+	struct retry *retry = retry_place(retries, thread, uid, file);
+
+	if (retry && retry->pinset_revision == 0)
+		retry->pinset_revision = pinset_revision + 1;
+	return retry && retry->pinset_revision != pinset_revision + 1;
+}
+
 void retry_forget(struct retries *retries, pid_t thread)
 {
 	struct retry *set = retries->list[set_of(thread, 0)];

@@ -28,6 +28,8 @@ struct retry {
 	uid_t uid;
 	uint64_t node;    /* the reserved node ID; 0 if the entry is unused */
 	int64_t since_ms; /* monotonic time from which the reservation's timeout runs */
+	/* The revision of the pinset at the first call of retry_is_outdated, plus 1, or 0. */
+	uint64_t pinset_revision;
 };
 
 struct retries {
@@ -57,6 +59,12 @@ uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t f
  * 100 ms, so that later lookups do not get an outdated text.
  */
 bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
+
+/* Returns whether the pinset, which now has the revision @pinset_revision, has changed since the
+ * first call for the thread's reservation of @file. Call it at each lookup that retry_repeats has
+ * accepted. Such a lookup can already belong to the next system call of that thread. */
+bool retry_is_outdated(struct retries *retries, pid_t thread, uid_t uid, uint64_t file,
+		       uint64_t pinset_revision);
 
 /* Cancels the thread's reservations of revisions. Reservations of private nodes remain. Call this
  * function when a lookup by the thread has failed. */

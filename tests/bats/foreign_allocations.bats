@@ -63,3 +63,15 @@ queued_here() {
 	echo "$other" >"$M/peers/remove"
 	fails grep -F 'was removed, but can still change all pins' "$M/health/problems"
 }
+
+@test "status/missing shows an import at once, also to a shell that has just found it empty" {
+	printf '{"cid":"%s","replication_factor_min":1,"replication_factor_max":1,"allocations":["%s"]}\n' \
+		"$(cid_of gone)" 12D3KooWGbmjg3MDUYFosLNPbE1jKkv5fzKHD7wyGDa1P95iKMjF >"$BATS_TEST_TMPDIR/dump"
+	for _ in 1 2 3 4 5; do
+		rm -f "$M"/pins/*.json
+		# shellcheck disable=SC2016 # The inner shell is faster without the traps of bats.
+		timeout $((30 * PINFS_SLOW)) bash -ec 'until [ ! -s "$1/status/missing" ]; do :; done
+			cp "$2" "$1/state/import"
+			[ -s "$1/status/missing" ] && [ -n "$(<"$1/status/missing")" ]' - "$M" "$BATS_TEST_TMPDIR/dump"
+	done
+}
