@@ -153,3 +153,11 @@ int name_check(const char *shown)
 	name_shown(folder, name_folder(name, n, folder), again);
 	return strcmp(again, shown) == 0 ? 0 : -ENAMETOOLONG;
 }
+
+bool name_is_temporary(const char *name, size_t n)
+{
+	static const char partial[] = ".partial-";
+
+	return n == 0 || name[0] == '.' || name[n - 1] == '~' ||
+	       memmem(name, n, partial, strlen(partial));
+}

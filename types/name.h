@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define NAME_FOLDER_MAX 240     /* maximum bytes of a folder name in by-name/ */
@@ -52,3 +53,7 @@ size_t name_of_shown(const char *shown, char out[256]);
  * -ENAMETOOLONG if the listing would shorten the name.
  */
 int name_check(const char *shown);
+
+/* Returns whether the @n bytes at @name look like the name of a temporary file, which an editor or
+ * pinfs itself creates and removes beside a file that is directly in files/. */
+bool name_is_temporary(const char *name, size_t n);

@@ -34,21 +34,13 @@ static int is_present(const struct store_txn *txn, const char *folder)
 	return r;
 }
 
-bool removed_name_is_temporary(const char *name, size_t n)
-{
-	static const char partial[] = ".partial-";
-
-	return n == 0 || name[0] == '.' || name[n - 1] == '~' ||
-	       memmem(name, n, partial, strlen(partial));
-}
-
 int removed_names_add(struct removed_names *names, const struct store_txn *txn,
 		      const struct pin *pin, const struct version_info *info, int64_t now)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 
 	if (info->end != VERSION_REMOVED || now - version_earlier_since(info) >= RETENTION_DAY_S ||
-	    removed_name_is_temporary(pin->name.p, pin->name.n) ||
+	    name_is_temporary(pin->name.p, pin->name.n) ||
 	    dismissals_cover(names->dismissals, PROBLEM_NAMES_REMOVED, info->replaced * 1000))
 		return 0;
 	name_folder(pin->name.p, pin->name.n, folder);

@@ -33,10 +33,6 @@ struct removed_names {
 	bool has_returned; /* @folder exists again */
 };
 
-/* Returns whether the @n bytes at @name look like the name of a temporary file, which an editor or
- * pinfs itself creates and removes beside a file that is directly in files/. */
-bool removed_name_is_temporary(const char *name, size_t n);
-
 /*
  * Adds the removal of the earlier version @pin to @names, if all of the following are true:
  * - @pin became an earlier version because its name was removed, less than a day before @now.

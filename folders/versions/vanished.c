@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "folders/versions/removed_names.h"
 #include "store/versions/history.h"
 #include "types/versions/time_name.h"
 #include "util/array.h"
@@ -166,7 +165,7 @@ int vanished_add(struct vanished *vanished, const struct store_txn *txn,
 		return 0;
 	record_folder(record, folder);
 	name_shown(record->folder, record->folder_len, shown);
-	r = removed_name_is_temporary(shown, strlen(shown)) ? 0 : is_gone(txn, folder, last);
+	r = name_is_temporary(shown, strlen(shown)) ? 0 : is_gone(txn, folder, last);
 	if (r <= 0)
 		return r;
 	if (vanished->n++ == 0 || record->closed_ms < vanished->first_ms)
