@@ -9,22 +9,37 @@
 #include "content/scheduler.h"
 #include "content/task.h"
 #include "content/threads.h"
+#include "store/versions/gone.h"
 #include "store/versions/past.h"
 #include "types/versions/time_name.h"
 #include "types/versions/version_info.h"
 #include "util/clock.h"
 
 #define DUMP_SUFFIX ".json"
+#define VANISHED_SUFFIX ".vanished.json"
+
+/* Returns the length of @name without @suffix, or its whole length if it has another end. */
+static size_t length_without(const char *name, const char *suffix)
+{
+	const size_t n = strlen(name), n_suffix = strlen(suffix);
+
+	return n > n_suffix && strcmp(name + n - n_suffix, suffix) == 0 ? n - n_suffix : n;
+}
+
+static bool is_vanished_dump(const char *name)
+{
+	return name[length_without(name, VANISHED_SUFFIX)] != '\0';
+}
 
 /* Sets @ret_ms to the time in the name of an entry of ~versions, and returns its role. */
 static enum node_role parse_entry(const char *name, int64_t *ret_ms)
 {
-	const size_t n = strlen(name), n_suffix = strlen(DUMP_SUFFIX);
-	const bool is_dump = n > n_suffix && strcmp(name + n - n_suffix, DUMP_SUFFIX) == 0;
+	const size_t n =
+	    length_without(name, is_vanished_dump(name) ? VANISHED_SUFFIX : DUMP_SUFFIX);
 
-	if (time_name_parse(name, is_dump ? n - n_suffix : n, ret_ms) < 0)
+	if (time_name_parse(name, n, ret_ms) < 0)
 		return NODE_PLAIN;
-	return is_dump ? NODE_PAST_DUMP : NODE_PAST_STATE;
+	return name[n] != '\0' ? NODE_PAST_DUMP : NODE_PAST_STATE;
 }
 
 enum node_role past_tree_role(const char *name)
@@ -154,6 +169,9 @@ static int read_past(struct content *content, struct past_reading *reading)
 	else if (reading->role == NODE_PAST_STATE)
 		r = past_each(txn, reading->time_ms, &content->stopping, list_version,
 			      &reading->listing);
+	else if (reading->is_of_vanished)
+		r = gone_dump(txn, reading->time_ms, &content->stopping, NULL, NULL, &reading->dump,
+			      &reading->error);
 	else
 		r = past_dump(txn, reading->time_ms, &content->stopping, &reading->dump);
 	store_read_end(txn);
@@ -178,6 +196,8 @@ static int await_reading(struct content_task *task, const char *name)
 
 	if (r < 0)
 		return r;
+	if (reading && reading->result == -ENODATA)
+		return err_set(&task->error, reading->result, "%s", reading->error.msg);
 	if (reading && reading->result < 0)
 		return err_sys(&task->error, reading->result, "cannot read the history of files/");
 	if (reading)
@@ -186,6 +206,7 @@ static int await_reading(struct content_task *task, const char *name)
 	if (!reading)
 		return -ENOMEM;
 	reading->role = name ? parse_entry(name, &reading->time_ms) : NODE_PAST;
+	reading->is_of_vanished = name && is_vanished_dump(name);
 	reading->dump.folder = store_folder(task->content->store);
 	task->progress.past = reading;
 	r = thread_start(task->content, run_reading, task);

@@ -5,6 +5,9 @@
  *   ~versions/            lists the times at which something has changed (NODE_PAST)
  *   ~versions/TIME/       has the folders at that time, which need not be listed (NODE_PAST_STATE)
  *   ~versions/TIME.json   is the dump that sets all folders back to that time (NODE_PAST_DUMP)
+ *   ~versions/TIME.vanished.json
+ *                         is the dump that brings back the folders that have vanished after that
+ *                         time (NODE_PAST_DUMP too, see store/versions/gone.h); it is not listed
  *
  * Listings and dumps read the whole pinset, so each is made on a thread of its own. A dump has the
  * size 0 until it is opened. Its node then stands for the bytes of that open file, and loses its

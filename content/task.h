@@ -191,9 +191,11 @@ struct partial_read {
 struct past_reading {
 	enum node_role role;
 	int64_t time_ms;
+	bool is_of_vanished; /* The dump has only the folders that have vanished after @time_ms. */
 	struct folder_listing listing;
 	struct spool dump;
 	int result;
+	struct err error; /* the reason for the result -ENODATA */
 };
 
 /* Frees @reading and its bytes. NULL is allowed. */

@@ -38,7 +38,7 @@ enum remedy_kind {
 	REMEDY_DISMISS,
 	REMEDY_REPIN,
 	REMEDY_RESTORE_REMOVED,
-	REMEDY_REWIND,
+	REMEDY_REWIND, /* It brings back the folders that have vanished. */
 	REMEDY_IMPORT,
 	REMEDY_ALLOW_REMOVALS,
 	REMEDY_REMOVE_PEER,

@@ -35,7 +35,7 @@ enum node_role {
 	NODE_BY_CID,     /* the hidden folder in which looking up a CID gives its content */
 	NODE_PAST,       /* the folder ~versions (content/past_tree.h) */
 	NODE_PAST_STATE, /* a folder ~versions/TIME */
-	NODE_PAST_DUMP,  /* a file ~versions/TIME.json */
+	NODE_PAST_DUMP,  /* a file ~versions/TIME.json or TIME.vanished.json */
 };
 
 /* A file, folder or symbolic link that was looked up. */

@@ -614,15 +614,34 @@ early:
   sends it on this machine.
 - A write to _ipfs/release_ does the same for one CID.
 
-If a present version has left the pinset or lost its name, _NAME~versions/_
-lists its record. If more than two folders have vanished in that way, or all
-that this peer has held, _health/problems_ has the command that brings them
-back, for a day or until you write *folders_vanished* to _health/dismiss_.
-
 Records are not in _pins/_, _by-name/_, _ipfs/kept_ or a dump. They survive
 imports, *rm -r state* and a change of the consensus mode. While a CID has a
 record, a direct pin of it fails, because Kubo pins it recursively. Peers
 without copies or without *fuse.keep_records* keep no records.
+
+## Vanished folders
+
+If a present version has left the pinset or lost its name, _NAME~versions/_
+lists its record. If more than two folders have vanished in that way, or all
+that this peer has held, _health/problems_ has the command that brings them
+back, for a day or until you write *folders_vanished* to _health/dismiss_. A
+deleted folder counts too, once its earlier version has left the pinset.
+
+That command copies _files/~versions/TIME.vanished.json_, which is not listed,
+to _state/import_. This dump has the method *merge*, and the last record of each
+folder that has vanished after _TIME_. So it changes no other folder.
+
+- A deleted folder is left out if its deletion was no part of the accident:
+  another vanished folder was changed afterwards, or lost its present version
+  over a minute later. Names like those of temporary files do not count for
+  that, nor for the alarm.
+- A folder whose name was made anew is called _NAME.restored_, or
+  _NAME.restored-2_ if that is taken. A long name is cut first.
+- A renamed folder has only its last name. Versions that were not merged are all
+  in the dump.
+
+If no such folder is left, opening the dump fails with ENODATA. Its rights are
+those of _TIME.json_ below.
 
 ## All folders at one time
 

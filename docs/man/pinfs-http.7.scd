@@ -242,6 +242,14 @@ one file, if their content shows that they are one, or cannot be read.
 	4 KiB. To pass the mass-removal limit, give the sum of the reply's *removed*
 	and *displaced* as *allow*.
 
+*POST vanished?time=*
+	Import _files/~versions/TIME.vanished.json_, with the same rights. *folders*
+	has the *name* of each folder that returns, and its former name as *was*.
+	The status is 404 if no folder is left to bring back.
+
+*GET vanished?time=*
+	List these *folders*, and change nothing.
+
 *GET rewind/times?until=*
 	List in *times* the latest 200 times at which folders have changed, without
 	reading content. Each has its *time*, the moment *before* it for *rewind*,

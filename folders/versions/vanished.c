@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/versions/history.h"
 #include "types/versions/time_name.h"
+#include "types/versions/version_vector.h"
 #include "util/array.h"
 #include "util/clock.h"
 
@@ -128,74 +128,102 @@ static void report_unreturned(const struct vanished *vanished, int32_t versions_
 
 /* ---- folders that have left the pinset ---- */
 
-/* Returns 1 if @last, the last state of the name @folder, cannot be found in files/ or in
- * NAME~versions of other peers. Otherwise returns 0 or -errno. */
-static int is_gone(const struct store_txn *txn, const char *folder, const struct span *last)
+static bool is_dismissed(const void *dismissals, int64_t time_ms)
 {
-	struct history history = { .n = 0 };
-	bool has_substitute = false;
-	int r;
-
-	if (!span_is_lost(txn, last))
-		return 0;
-	r = history_read(txn, folder, &history);
-	/* A version that was replaced, or given to other peers, can have had successors that this
-	 * peer has never held. */
-	for (size_t i = 0; i < history.n; i++)
-		has_substitute |= history.entries[i].state == HISTORY_PRESENT ||
-				  (history.entries[i].state == HISTORY_EARLIER &&
-				   last->record.state != RECORD_VANISHED);
-	history_deinit(&history);
-	return r < 0 ? r : !has_substitute;
+	return dismissals_cover(dismissals, PROBLEM_FOLDERS_VANISHED, time_ms);
 }
 
 int vanished_add(struct vanished *vanished, const struct store_txn *txn,
 		 const struct timeline *timeline, int64_t now_ms)
 {
-	const struct span *last = &timeline->spans[timeline->n - 1];
-	const struct version_record *record = &last->record;
-	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
 	int r = add_resets(vanished, txn, timeline);
 
-	if (r < 0 || record->state == RECORD_RESET)
-		return r;
-	vanished->has_others |= record->state == RECORD_OPEN;
-	if (record->state == RECORD_OPEN || record->closed_ms <= now_ms - TIMELINE_DAY_MS ||
-	    dismissals_cover(vanished->dismissals, PROBLEM_FOLDERS_VANISHED, record->closed_ms))
-		return 0;
-	record_folder(record, folder);
-	name_shown(record->folder, record->folder_len, shown);
-	r = name_is_temporary(shown, strlen(shown)) ? 0 : is_gone(txn, folder, last);
-	if (r <= 0)
-		return r;
-	if (vanished->n++ == 0 || record->closed_ms < vanished->first_ms)
-		vanished->first_ms = record->closed_ms;
-	if (record->opened_ms > vanished->opened_ms)
-		vanished->opened_ms = record->opened_ms;
-	if (record->closed_ms > vanished->last_ms)
-		vanished->last_ms = record->closed_ms;
-	return vanished->n > NAMES_LISTED ? 0
-					  : buf_append(&vanished->names, shown, strlen(shown) + 1);
+	vanished->gone.since_ms = now_ms - TIMELINE_DAY_MS;
+	vanished->gone.ignores = is_dismissed;
+	vanished->gone.arg = vanished->dismissals;
+	if (r == 0)
+		r = gone_add(&vanished->gone, txn, timeline);
+	vanished->has_others |=
+	    r == 0 && timeline->spans[timeline->n - 1].record.state == RECORD_OPEN;
+	return r < 0 ? r : 0;
 }
 
-void vanished_report(const struct vanished *vanished, int32_t versions_days,
-		     struct problems *problems)
+static bool is_counted(const struct gone_version *version)
 {
-	const struct span before = { .record.opened_ms = vanished->opened_ms,
-				     .until_ms = vanished->first_ms };
+	return !version->is_temporary && !version->is_concurrent;
+}
+
+/* What the report says about all gone folders. */
+struct summary {
+	size_t n_returning, n_deleted, n_made_anew, n_outdated;
+	struct problem_period period;
+	/* From the latest start of a returning state to the earliest end. Its last time precedes
+	 * all these ends, even if the states have no time in common. */
+	struct span before;
+};
+
+static struct summary sum_up(const struct gone *gone)
+{
+	struct summary sum = { .period = { INT64_MAX, INT64_MIN }, .before.until_ms = INT64_MAX };
+
+	for (size_t i = 0; i < gone->n; i++) {
+		const struct gone_version *version = &gone->versions[i];
+
+		if (version->closed_ms < sum.period.first_ms)
+			sum.period.first_ms = version->closed_ms;
+		if (version->closed_ms > sum.period.last_ms)
+			sum.period.last_ms = version->closed_ms;
+		if (version->stays_deleted) {
+			sum.n_deleted += is_counted(version);
+			continue;
+		}
+		if (version->opened_ms > sum.before.record.opened_ms)
+			sum.before.record.opened_ms = version->opened_ms;
+		if (version->closed_ms < sum.before.until_ms)
+			sum.before.until_ms = version->closed_ms;
+		sum.n_returning += is_counted(version);
+		sum.n_made_anew += is_counted(version) && version->is_made_anew;
+		sum.n_outdated += is_counted(version) && version->is_outdated;
+	}
+	return sum;
+}
+
+/* Adds the list @fact, with the first names of the folders that stay deleted or of the others. */
+static void list_names(const struct gone *gone, const char *fact, bool stay_deleted,
+		       struct problems *problems)
+{
+	for (size_t i = 0, n = 0; i < gone->n && n < NAMES_LISTED; i++) {
+		const struct gone_version *version = &gone->versions[i];
+
+		if (!is_counted(version) || version->stays_deleted != stay_deleted)
+			continue;
+		problems_add_item(problems, fact_text(fact, gone_name(gone, version)));
+		n++;
+	}
+}
+
+void vanished_report(struct vanished *vanished, int32_t versions_days, struct problems *problems)
+{
 	char version[TIME_NAME_MAX];
+	struct summary sum;
 
 	report_unreturned(vanished, versions_days, problems);
-	if (vanished->n == 0 || (vanished->n <= FEW && vanished->has_others) ||
-	    time_name_format(span_last_time(&before), version) < 0)
+	gone_finish(&vanished->gone);
+	sum = sum_up(&vanished->gone);
+	if (sum.n_returning == 0 ||
+	    (sum.n_returning + sum.n_deleted <= FEW && vanished->has_others) ||
+	    time_name_format(span_last_time(&sum.before), version) < 0)
 		return;
-	problems_add(problems, PROBLEM_FOLDERS_VANISHED, fact_number("name_count", vanished->n),
-		     fact_flag("more", vanished->n > NAMES_LISTED), fact_text("version", version),
-		     fact_time("time", span_last_time(&before) * NS_PER_MS),
-		     fact_number("days", versions_days));
-	buf_each_text (name, &vanished->names)
-		problems_add_item(problems, fact_text("names", name));
-	problems_set_period(problems, vanished->first_ms, vanished->last_ms);
+	problems_add(problems, PROBLEM_FOLDERS_VANISHED, fact_number("name_count", sum.n_returning),
+		     fact_flag("more", sum.n_returning > NAMES_LISTED),
+		     fact_text("version", version),
+		     fact_time("time", span_last_time(&sum.before) * NS_PER_MS),
+		     fact_number("days", versions_days), fact_number("made_anew", sum.n_made_anew),
+		     fact_number("outdated", sum.n_outdated), fact_number("deleted", sum.n_deleted),
+		     fact_flag("more_deleted", sum.n_deleted > NAMES_LISTED));
+	list_names(&vanished->gone, "names", false, problems);
+	list_names(&vanished->gone, "deleted_names", true, problems);
+	problems_set_period(problems, sum.period.first_ms, sum.period.last_ms);
 }
 
 void vanished_deinit(struct vanished *vanished)
@@ -203,6 +231,6 @@ void vanished_deinit(struct vanished *vanished)
 	for (size_t i = 0; i < vanished->n_unreturned; i++)
 		version_vector_deinit(&vanished->unreturned[i].vector);
 	free(vanished->unreturned);
-	buf_deinit(&vanished->names);
-	*vanished = (struct vanished){ .n = 0 };
+	gone_deinit(&vanished->gone);
+	*vanished = (struct vanished){ .n_unreturned = 0 };
 }

@@ -87,6 +87,8 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/files/rewind?time|allow", web_post_rewind, HTTP_CHANGES | HTTP_BACKUP },
 	{ "POST", "/web/files/rewind/check?time", web_post_rewind_check, HTTP_BACKUP },
 	{ "GET", "/web/files/rewind/times?until", web_get_rewind_times, HTTP_BACKUP },
+	{ "GET", "/web/files/vanished?time", web_get_vanished, HTTP_BACKUP },
+	{ "POST", "/web/files/vanished?time", web_post_vanished, HTTP_CHANGES | HTTP_BACKUP },
 	{ "POST", "/web/files/remove?path", web_post_remove, HTTP_CHANGES, FILES_BODY_MAX },
 	{ "POST", "/web/files/restore?path", web_post_restore, HTTP_CHANGES },
 	{ "POST", "/web/files/restore/names?path", web_post_restore_names, HTTP_CHANGES,

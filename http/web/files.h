@@ -19,6 +19,9 @@
 #define FILES_VERSIONS_MAX 1000   /* limit of earlier versions that are searched for a path */
 #define FILES_BODY_MAX (1u << 20) /* size limit of a request body with file names */
 
+struct import;
+struct spool;
+
 /* ---- paths.c ---- */
 
 /* Normalises @path for the functions of content/client.h: removes "." segments, and leading,
@@ -107,6 +110,13 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
  * else in @by_default. Returns 0, -EACCES or -EINVAL. */
 int files_read_rewind_time(struct job *job, const char *parameter, const char *by_default,
 			   int64_t *ret_ms);
+
+/* Gives the whole @dump to @import. Returns 0 or -errno. */
+int files_feed_import(struct job *job, struct import *import, const struct spool *dump);
+
+/* Runs and frees @import. Appends the JSON of its report to @ret, unless that is NULL. Returns 0 or
+ * -errno. */
+int files_run_import(struct job *job, struct import *import, struct buf *ret);
 
 /* ---- find.c ---- */
 

@@ -1,11 +1,11 @@
 // The problems in the overview, each with its remedies. The kind of a remedy alone chooses its link or button, and its
 // effect decides whether the page asks first. types/problem_text.h describes the values.
 import { capitalized, errorText, simplified } from './advice.js';
-import { restoreEach } from './edits.js';
+import { post, restoreEach, undoButton } from './edits.js';
+import { batches, filesChanged } from './listing.js';
 import { ask, button, element, openDialog, say, sayLasting } from './page.js';
 import { escaped, route, shown } from './paths.js';
 import { ignore, json, request } from './peer.js';
-import { openRewind } from './rewind.js';
 import { count, listed, moment, number, size } from './words.js';
 
 const SEVERITIES = ['alarm', 'error', 'warning', 'notice'];
@@ -19,7 +19,7 @@ const LINKS = {
 
 /** For each kind of remedy, the name of its button, and what it does for a problem. @losses finds out what would go. */
 const ACTIONS = {
-	rewind: { name: 'Bring them back', run: ({ facts }) => openRewind(new Date(facts.time).toISOString()) },
+	rewind: { name: 'Bring them back', run: ({ facts }) => restoreVanished(facts) },
 	restore_removed: { name: 'Bring them back', run: ({ facts }) => restoreRemoved(facts.time) },
 	dismiss: { name: 'Dismiss', run: ({ kind }) => send('POST', `health/dismiss/${kind}`, 'The report has ended on this machine. Nothing was deleted.') },
 	repin: { name: 'Replace lost copies', run: () => send('POST', 'peers/repin', 'The other machines make the missing copies.') },
@@ -90,6 +90,28 @@ async function restoreRemoved(since) {
 			if (more)
 				await restoreRemoved(since);
 		}))]);
+}
+
+/** Shows what would come back, and under which names. The peer then brings back the last state of each in one step. */
+async function restoreVanished({ version, deleted, deleted_names: deletedNames }) {
+	const path = `web/files/vanished?${new URLSearchParams({ time: version })}`;
+	const { folders } = await json('GET', path);
+	const box = openDialog('Bring them back?', [
+		element('p', {}, 'These come back on all machines, each in the last state that this machine has kept. No other folder changes.'),
+		nameList(folders.map(({ name, was }) => name === was ? name : `${name} (the name ${was} is in use again)`).sort()),
+		deleted > 0 && element('p', {}, `What had been deleted before stays deleted: ${listed(deletedNames, deleted)}.`),
+		element('p', { class: 'muted' }, 'If their files were overwritten before they vanished, use "Set all folders back" instead.'),
+		element('div', { class: 'row' }, button(`Restore ${count(folders.length, 'item')}`, 'primary', restore))].filter(Boolean));
+
+	async function restore() {
+		const names = (await json('POST', path).finally(filesChanged)).folders.map(({ name }) => name);
+
+		box.close();
+		say(`Brought back ${listed(names.map(shown))}.`, undoButton(async () => {
+			for (const some of batches(names))
+				await post('remove', '', {}, some);
+		}));
+	}
 }
 
 /** Names the folders of which a collection deletes the copy that this machine has kept. */

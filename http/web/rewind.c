@@ -39,6 +39,33 @@ int files_read_rewind_time(struct job *job, const char *parameter, const char *b
 	return 0;
 }
 
+int files_feed_import(struct job *job, struct import *import, const struct spool *dump)
+{
+	struct err *e = &job->client.error;
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at < dump->len; at += PIECE_BYTES)
+		r = import_feed(import, dump->data + at,
+				dump->len - at < PIECE_BYTES ? dump->len - at : PIECE_BYTES, e);
+	return r < 0 ? r : import_finish(import, e);
+}
+
+int files_run_import(struct job *job, struct import *import, struct buf *ret)
+{
+	struct cluster_request *request = cluster_import_new(import, false);
+	int r;
+
+	if (!request) {
+		import_free(import);
+		return -ENOMEM;
+	}
+	r = job_ask(job, &request, JOB_NO_DEADLINE);
+	if (r == 0 && ret)
+		r = buf_append(ret, request->answer.data, request->answer.len);
+	cluster_request_free(request);
+	return r;
+}
+
 static int note_folder(void *folders, const char *name, const struct pin *pin, bool is_first)
 {
 	struct past_folder folder;
@@ -70,11 +97,10 @@ static int feed_dump(struct job *job, int64_t time_ms, struct import *import, st
 		    e, -ENODATA,
 		    "This machine knows no folder that existed at that time. Choose a later "
 		    "time.");
-	for (size_t at = 0; r == 0 && at < dump.len; at += PIECE_BYTES)
-		r = import_feed(import, dump.data + at,
-				dump.len - at < PIECE_BYTES ? dump.len - at : PIECE_BYTES, e);
+	if (r == 0)
+		r = files_feed_import(job, import, &dump);
 	spool_deinit(&dump);
-	return r < 0 ? r : import_finish(import, e);
+	return r;
 }
 
 /* Imports the dump of the wanted time, and appends the JSON of the import's report to @ret. With
@@ -82,7 +108,6 @@ static int feed_dump(struct job *job, int64_t time_ms, struct import *import, st
 static int run_import(struct job *job, struct buf *folders, struct buf *ret)
 {
 	const long long allowed = strtoll(http_query_given(&job->query, "allow", "0"), NULL, 10);
-	struct cluster_request *request;
 	struct import *import;
 	int64_t time_ms = 0;
 	int r = files_read_rewind_time(job, "time", "", &time_ms);
@@ -96,16 +121,11 @@ static int run_import(struct job *job, struct buf *folders, struct buf *ret)
 	if (folders || allowed > 0)
 		import_allow(import, folders ? UINT64_MAX : (uint64_t)allowed);
 	r = feed_dump(job, time_ms, import, folders);
-	request = r == 0 ? cluster_import_new(import, false) : NULL;
-	if (!request) {
+	if (r < 0) {
 		import_free(import);
-		return r < 0 ? r : -ENOMEM;
+		return r;
 	}
-	r = job_ask(job, &request, JOB_NO_DEADLINE);
-	if (r == 0)
-		r = buf_append(ret, request->answer.data, request->answer.len);
-	cluster_request_free(request);
-	return r;
+	return files_run_import(job, import, ret);
 }
 
 /* ---- POST /web/files/rewind ---- */

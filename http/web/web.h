@@ -165,6 +165,13 @@ void web_post_rewind_check(struct http_request *rq);
  * folders have changed, each with these folders. */
 void web_get_rewind_times(struct http_request *rq);
 
+/* Handles GET /web/files/vanished: lists the folders that POST /web/files/vanished brings back. */
+void web_get_vanished(struct http_request *rq);
+
+/* Handles POST /web/files/vanished: brings back the folders that have vanished after the parameter
+ * "time", and lists them. */
+void web_post_vanished(struct http_request *rq);
+
 /* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);
 

@@ -34,6 +34,13 @@ vanish() {
 	wait_for 20 reports ".kind == \"folders_vanished\" and .facts.name_count == $1"
 }
 
+# unpin NAME...: removes all pins with these names, once this peer has a record of their present versions.
+unpin() {
+	wait_for 20 jq -e '.pins == .status.pinned' "$M/status/summary"
+	jq -r 'select(.name | IN($ARGS.positional[])) | "-" + .cid' --args "$@" <"$M/state/export" >"$BATS_TEST_TMPDIR/cids"
+	cp "$BATS_TEST_TMPDIR/cids" "$M/batch"
+}
+
 # reports FILTER: whether the filter is true of a problem.
 reports() {
 	jq -e "any($1)" "$M/health/problems.json"
@@ -68,6 +75,55 @@ overview() {
 	(cd "$M" && eval "$(jq -r '.[].remedies[] | select(.kind == "rewind") | .command' health/problems.json)")
 	wait_for 20 have_texts "$M/files"
 	wait_for 20 test ! -s "$M/health/problems"
+}
+
+@test "the remedy brings back the last state of each vanished folder, and changes no other one" {
+	local odd=$'$(touch x) \'50%\'\n"b' command
+	make_folders early docs remains scratch "$odd" {1..5}
+	unpin early
+	rm -r "$M/files/scratch"
+	sync "$M/files/"
+	echo thesis >"$M/files/docs/text"
+	make_folders invoices anew
+	unpin scratch docs invoices anew "$odd" {1..5}
+
+	stage "the work continues"
+	echo later >"$M/files/remains/text"
+	wait_for 20 mkdir "$M/files/anew"
+	echo new >"$M/files/anew/text"
+	sync "$M/files/"
+	wait_for 20 reports '.facts | .name_count == 10 and .more and .made_anew == 1 and .deleted_names == ["scratch"]'
+	command=$(jq -r '.[].remedies[] | select(.kind == "rewind") | .command' "$M/health/problems.json")
+	env -C "$M" sh -c "$command"
+	wait_for 20 test ! -s "$M/health/problems"
+	[ "$(cd "$M/files" && cat {early,docs,invoices,remains,anew,anew.restored,1,2,3,4,5}/text | xargs)" = \
+		"early thesis invoices later new anew 1 2 3 4 5" ]
+	[ "$(<"$M/files/$odd/text")" = "$odd" ]
+	[ ! -e "$M/files/scratch" ]
+
+	stage "a folder that has returned can be changed and removed, and the command then leaves it alone"
+	echo more >>"$M/files/anew.restored/text"
+	rm -r "$M/files/invoices"
+	sync "$M/files/"
+	unpin 1
+	env -C "$M" sh -c "$command"
+	wait_for 20 grep -x 1 "$M/files/1/text"
+	grep -x more "$M/files/anew.restored/text"
+	grep -x invoices "$M"/files/invoices~versions/*/text
+	[ ! -e "$M/files/invoices" ]
+}
+
+@test "the remedy fails with the reason if this machine has deleted its copies meanwhile" {
+	local version
+	make_folders "${names[@]}"
+	vanish 3
+	version=$(jq -r '.[].facts.version' "$M/health/problems.json")
+	api GET "/web/files/vanished?time=$version" | jq -e '.folders | length == 3'
+	wait_for 20 jq -e '.unpins == 0 and .recorded == 3' "$M/status/summary"
+	wait_for 30 sh -c "echo 1 >'$M/ipfs/gc'"
+	fails cp "$M/files/~versions/$version.vanished.json" "$M/state/import"
+	why_says "has deleted its copies"
+	api POST "/web/files/vanished?time=$version" -H 'X-Pinfs-Page: 1' | jq -e '.code == 404'
 }
 
 @test "a dismissed alarm deletes nothing and stays away after a restart, but the next removal raises a new one" {
@@ -110,18 +166,20 @@ overview() {
 		press Escape
 		open overview
 		click button Bring them back
-		wait Coming back (3)
-		wait button Back to the list of changes
-		shots alarm-rewind
-		click button Set back to
-		gone button Back to the list of changes
+		wait No other folder changes.
+		shots alarm-vanished-list
+		run mkdir "$M/files/later"; sync "$M/files/"
+		click button Restore 3 items
+		wait Brought back
 		gone vanished
+		poll [ -d "$M/files/later" ] && [ \$(cat "$M"/files/*/text | wc -l) = 3 ]
+		click button Undo
+		wait The change was undone.
 	EOF
-	have_texts "$M/files"
 
-	stage "the folders are removed with their earlier versions in place"
+	stage "that has removed the folders with their earlier versions in place"
 	overview <<-EOF
-		run rm -r "$M"/files/*; sync "$M/files/"
+		run sync "$M/files/"
 		wait folders or files were removed since
 		shots alarm-removed
 		click button Bring them back

@@ -101,11 +101,18 @@ forget_removed() {
 	done
 	printf '%s\n' "${cids[@]}" >"$(mnt 1)/batch"
 	wait_for 30 grep '^3 folders have vanished from files/ without earlier versions: ' "$(mnt 2)/health/problems"
+	wait_for 30 test ! -e "$(files 1)/three"
+	share three file:new
+	wait_for 30 grep '^3 folders have vanished.* returns as NAME.restored' "$(mnt 2)/health/problems"
 	command=$(sed -n 's/^3 folders have vanished.*: \(cp files.*\)$/\1/p' "$(mnt 2)/health/problems")
 	env -C "$(mnt 2)" sh -c "$command"
-	for name in one two three; do
+	for name in one two; do
 		becomes "$name" "file:$name"
 	done
+	becomes three.restored file:three
+	change 1 three.restored file:edited
+	becomes three.restored file:edited
+	becomes three file:new
 	wait_for 30 fails grep vanished "$(mnt 2)/health/problems"
 }
 

@@ -2,6 +2,10 @@
 #include "types/problem_kinds.h"
 
 /* clang-format off */
+#define VANISHED_OUTDATED \
+	"{if outdated}. For {outdated} of these folders, that copy may not be the last state, so " \
+	"first look for this report on your other machines{end}"
+
 const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 	[PROBLEM_LOG_DAMAGED] = {
 		"log_damaged", SEVERITY_ALARM,
@@ -115,25 +119,30 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"folders_vanished", SEVERITY_ALARM,
 		"{name_count} {name_count|folder has|folders have} vanished from files/ without "
 		"earlier versions: {names}{if more}, ...{end}. This machine keeps its own copy "
-		"in files/~versions/{version}/ for {days} days, unless you write to ipfs/gc, "
-		"which deletes it",
+		"in files/~versions/ for {days} days, unless you write to ipfs/gc, which deletes "
+		"it" VANISHED_OUTDATED,
 		{ { ". ", "If that was intended, end this report with: {command}",
 		    DISMISSES("folders_vanished") },
 		  { "; ",
 		    "`cp state/removed batch` undoes a removal in pins/ on this machine. If "
-		    "files were overwritten before that time, choose an earlier one from "
+		    "files were overwritten before they vanished, choose an earlier time from "
 		    "files/~versions/. To bring back one folder, move it from there to files/. "
-		    "To set all folders on all machines back, so that later changes remain only "
-		    "as earlier versions: {command}",
-		    .command = "cp files/~versions/{version}.json state/import",
+		    "{if deleted}That is also the way for {deleted} {deleted|folder|folders} that "
+		    "had been deleted before, which the next command leaves out: {deleted_names}"
+		    "{end}{if more_deleted} and others{end}{if deleted}. {end}"
+		    "{if made_anew}A folder whose name is in use again returns as NAME.restored. "
+		    "{end}To bring back the last state of each vanished folder, which changes no "
+		    "other one: {command}",
+		    .command = "cp files/~versions/{version}.vanished.json state/import",
 		    .kind = REMEDY_REWIND } },
 		.page = "{name_count} {name_count|folder has|folders have} vanished without "
 			"earlier versions: {names}{if more} and others{end}. This machine keeps "
-			"its own copy from {time} for {days} days, unless you free up space here",
+			"its own copy for {days} days, unless you free up space here"
+			VANISHED_OUTDATED,
 		.meaning = "More than two of this peer's folders, or all of them, have left the "
 			   "pin list without earlier versions, as after `rm pins/*` or an import. "
 			   "Its local history still has them, and the report lasts for a day.",
-		.see = "docs/restore.md#set-all-folders-back-in-time",
+		.see = "docs/restore.md#bring-back-vanished-folders",
 	},
 	[PROBLEM_VERSION_NOT_RETURNED] = {
 		"version_not_returned", SEVERITY_ALARM,

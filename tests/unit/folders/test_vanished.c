@@ -9,7 +9,7 @@
 
 /* The result of looking at all records. @line is empty if nothing is reported. */
 struct report {
-	size_t n;
+	size_t n; /* the number of folders that are gone, also if they are too few for a report */
 	struct problem_lines lines;
 };
 
@@ -31,7 +31,8 @@ static struct report report_now(struct store_fix *f)
 	store_read_end(t);
 	vanished_report(&vanished, 14, &problems);
 	report.lines = take_lines(&problems);
-	report.n = vanished.n;
+	for (size_t i = 0; i < vanished.gone.n; i++)
+		report.n += !vanished.gone.versions[i].is_temporary;
 	vanished_deinit(&vanished);
 	return report;
 }
@@ -91,10 +92,21 @@ RECORDS_TEST(a_removed_folder_vanishes_only_with_its_earlier_version)
 RECORDS_TEST(a_folder_that_has_a_present_version_again_has_not_vanished)
 {
 	vanish(f, 1, "photos");
-	fix_put(f, PIN(2, "photos"));
+	fix_put(f, PIN(2, "photos", .stored_ms = fix_now_ms, .made_from = 1));
 	assert_int_equal(0, report_now(f).n);
 	fix_status(f, 2, STATUS_PINNED);
 	assert_int_equal(0, report_now(f).n);
+}
+
+RECORDS_TEST(a_new_folder_with_the_name_of_a_vanished_one_does_not_end_the_report)
+{
+	vanish(f, 1, "photos");
+	fix_put(f, PIN(2, "photos", .stored_ms = fix_now_ms));
+	assert_reported(f, "returns as NAME.restored");
+	fix_status(f, 2, STATUS_PINNED);
+	assert_reported(f, "returns as NAME.restored");
+	fix_put(f, PIN(1, "photos.restored"));
+	assert_silent(f);
 }
 
 RECORDS_TEST(an_older_version_is_no_substitute_for_a_last_state_that_has_vanished)
@@ -156,8 +168,8 @@ RECORDS_TEST(the_only_folder_of_a_peer_is_reported_with_the_way_back)
 	assert_silent(f);
 	vanish(f, 1, "photos");
 	assert_reported(f, "1 folder has vanished from files/ without earlier versions: photos. ");
-	assert_reported(f, " files/~versions/2026-01-01T10-00-59Z/ for 14 days");
-	assert_reported(f, " cp files/~versions/2026-01-01T10-00-59Z.json state/import\n");
+	assert_reported(f, " files/~versions/ for 14 days");
+	assert_reported(f, " cp files/~versions/2026-01-01T10-00-59Z.vanished.json state/import\n");
 }
 
 RECORDS_TEST(the_report_names_the_last_moment_before_the_first_folder_has_vanished)
@@ -170,7 +182,7 @@ RECORDS_TEST(the_report_names_the_last_moment_before_the_first_folder_has_vanish
 		fix_now_ms += MINUTE + 500;
 		fix_remove(f, (i + 1) % 4);
 	}
-	assert_reported(f, "files/~versions/2026-01-01T10-01-00Z.json");
+	assert_reported(f, "files/~versions/2026-01-01T10-01-00Z.vanished.json");
 }
 
 RECORDS_TEST(the_reported_time_has_milliseconds_if_no_full_second_has_all_last_states)
@@ -181,7 +193,28 @@ RECORDS_TEST(the_reported_time_has_milliseconds_if_no_full_second_has_all_last_s
 	fix_now_ms = TEN + MINUTE + 300;
 	fix_remove(f, 1);
 	fix_remove(f, 2);
-	assert_reported(f, "files/~versions/2026-01-01T10-01-00.299Z.json");
+	assert_reported(f, "files/~versions/2026-01-01T10-01-00.299Z.vanished.json");
+}
+
+RECORDS_TEST(the_report_names_the_folders_that_stay_deleted_and_does_not_go_back_before_them)
+{
+	fix_hold(f, PIN(1, "scratch"));
+	fix_now_ms += MINUTE;
+	fix_put(f, PIN(1, "scratch", .end = VERSION_REMOVED));
+	fix_now_ms += MINUTE;
+	vanish(f, 2, "docs");
+	fix_remove(f, 1);
+	assert_reported(f, "1 folder has vanished from files/ without earlier versions: docs. ");
+	assert_reported(f, "leaves out: scratch. ");
+	assert_reported(f, "files/~versions/2026-01-01T10-02-59Z.vanished.json");
+}
+
+RECORDS_TEST(the_report_says_if_this_peer_has_not_held_the_last_state)
+{
+	fix_hold(f, PIN(1, "photos"));
+	fix_put(f, PIN(1, "photos", .end = VERSION_REPLACED));
+	fix_remove(f, 1);
+	assert_reported(f, "For 1 of these folders, that copy may not be the last state");
 }
 
 RECORDS_TEST(names_are_reported_as_files_shows_them_but_on_one_line)
@@ -220,6 +253,6 @@ RECORDS_TEST(after_a_dismissal_the_report_has_only_the_folders_that_vanish_later
 	assert_silent(f);
 	vanish(f, 2, "music");
 	assert_reported(f, "1 folder has vanished from files/ without earlier versions: music. ");
-	assert_reported(f, "files/~versions/2026-01-01T10-01-59Z.json");
+	assert_reported(f, "files/~versions/2026-01-01T10-01-59Z.vanished.json");
 	dismissals.n = 0;
 }
