@@ -294,7 +294,7 @@ int archive_mount_new(const struct archive_mount_options *opt, struct archive_mo
 
 int archive_mount_attach(struct archive_mount *mount, const char *path, struct err *e)
 {
-	const int r = session_mount(mount->session, path, e);
+	const int r = session_mount(mount->session, path, NULL, e);
 
 	if (r < 0)
 		return r;

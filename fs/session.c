@@ -65,7 +65,7 @@ static void warn_of_files(DIR *dir, const char *path)
 #define APPARMOR_PROFILE "/etc/apparmor.d/fusermount3" /* in Ubuntu since 25.04 */
 
 /* Mounts on the folder, which meanwhile has the permissions that fusermount3 demands. */
-static int mount_at(struct fuse_session *session, const char *path)
+static int mount_at(struct fuse_session *session, const char *path, struct hidden_files *ret_hidden)
 {
 	struct stat st = { 0 };
 	DIR *below = NULL;
@@ -80,6 +80,8 @@ static int mount_at(struct fuse_session *session, const char *path)
 	r = fuse_session_mount(session, path);
 	if (below && r == 0)
 		warn_of_files(below, path);
+	if (below && r == 0 && ret_hidden)
+		hidden_files_find(dirfd(below), ret_hidden);
 	if (below && closed)
 		fchmod(dirfd(below), st.st_mode & 07777);
 	if (below)
@@ -87,7 +89,8 @@ static int mount_at(struct fuse_session *session, const char *path)
 	return r;
 }
 
-int session_mount(struct fuse_session *session, const char *path, struct err *e)
+int session_mount(struct fuse_session *session, const char *path, struct hidden_files *ret_hidden,
+		  struct err *e)
 {
 	const char *profile = "";
 
@@ -95,7 +98,7 @@ int session_mount(struct fuse_session *session, const char *path, struct err *e)
 		return err_set(e, -ENODEV,
 			       "/dev/fuse does not exist: load the kernel module (modprobe fuse), "
 			       "or pass the device to the container");
-	if (mount_at(session, path) == 0)
+	if (mount_at(session, path, ret_hidden) == 0)
 		return 0;
 	if (geteuid() == 0)
 		return err_set(e, -EPERM,

@@ -50,6 +50,11 @@ error. The mount point and the folders of the peer must not contain each other.
 A folder that holds an archive is refused, because the mount would hide it;
 *-o archive=* shows what is in it.
 
+At the start, *pinfs* searches _files/_ and _.files/_ in the folder that it has
+mounted on, and reports the files that the mount hides there in
+_health/problems_. The search ends after 100000 entries in each, and a dismissal
+then lasts only until the next start. There is no search with _/dev/fd/N_.
+
 Programs such as *rsync --delete* mistake an unmounted folder for an empty
 pinset. So a script should first run *test -e MOUNTPOINT/health/ready*.
 *mountpoint -q* is not enough, because it also succeeds for a container's

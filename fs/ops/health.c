@@ -25,6 +25,7 @@ int fs_health(struct fs *fs, bool *ret_ready, struct problems *problems)
 		*ret_ready = is_ready(fs);
 	if (source->problems)
 		source->problems(source->arg, problems);
+	hidden_files_report(&fs->hidden, fs->mountpoint, problems);
 	folders_report(fs->folders, problems);
 	return problems->status;
 }

@@ -96,6 +96,33 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 			   "no later changes.",
 		.see = "docs/space.md#choose-the-folders-of-a-machine",
 	},
+	/* On a running peer, the first command would move all folders out of the cluster. So it tests
+	 * for the mount. */
+	[PROBLEM_FILES_HIDDEN] = {
+		"files_hidden", SEVERITY_WARNING,
+		"{if files}the mount hides {files} {files|file that was|files that were} saved in "
+		"{mountpoint} while pinfs was stopped, and that no copy or backup has: "
+		"{path}{end}{if more} and others{end}{unless files}the mount may hide files that "
+		"were saved in {mountpoint} while pinfs was stopped{end}{if incomplete}. pinfs "
+		"could not search all folders there{end}",
+		{ { ". ", "Note both of these steps, because the first one ends this report. Stop "
+		    "pinfs, and move the files to your home folder with `{command}`",
+		    .command = "test ! -e {mountpoint:word}/health/ready && mkdir ~/{folder}"
+			       "{if in_files} && mv {mountpoint:word}/files ~/{folder}/files{end}"
+			       "{if in_dot_files} && mv {mountpoint:word}/.files "
+			       "~/{folder}/dot-files{end}" },
+		  { ". ", "Then start pinfs, and copy them into a new folder, which overwrites "
+		    "nothing, with `{command}`",
+		    .command = "test ! -e {mountpoint:word}/files/{folder} && cp -a ~/{folder} "
+			       "{mountpoint:word}/files/{folder} && sync "
+			       "{mountpoint:word}/files/{folder}" },
+		  { ". ", "To leave them hidden, end this report with: {command}",
+		    DISMISSES("files_hidden") } },
+		.meaning = "A program has saved files to `files/` or `.files/` while pinfs was "
+			   "stopped. They are on the disk below the mount, which hides them, so they "
+			   "are in no copy or backup.",
+		.see = "docs/repair.md#files-that-the-mount-hides",
+	},
 	[PROBLEM_NAMES_REMOVED] = {
 		"names_removed", SEVERITY_ALARM,
 		"{name_count} names were removed in files/ since {time}, and can be brought "
