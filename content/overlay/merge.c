@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/clock.h"
+
 #define SIDES 2
 
 struct merge {
@@ -54,7 +56,8 @@ struct level {
 	struct unit_merge unit_merge;
 	struct unit_merge one_file; /* for the files of a unit that is no database */
 	struct buf stems;
-	bool has_entries; /* one of the compared names stays */
+	bool has_entries;            /* one of the compared names stays */
+	bool has_other_names[SIDES]; /* the result adds a name to that side, or removes one */
 };
 
 static const struct stamped_entry absent;
@@ -408,9 +411,15 @@ static int merge_stem(struct level *level, struct entry_name stem)
 		level->merged.losers.len = losers_len;
 		r = keep_both_sides(level->merge, unit_merge, &level->merged.losers);
 	}
-	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
-		r = set_entry(level, unit_merge->names[i], unit_merge->before[i][level->base],
-			      &unit_merge->result.files[i]);
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
+		const struct stamped_entry *before = unit_merge->before[i];
+		const struct stamped_entry *result = &unit_merge->result.files[i];
+
+		for (size_t side = 0; side < SIDES; side++)
+			level->has_other_names[side] |=
+			    is_present(&before[side]) != is_present(result);
+		r = set_entry(level, unit_merge->names[i], before[level->base], result);
+	}
 	return r;
 }
 
@@ -447,6 +456,21 @@ static struct unixfs merge_attr(const struct level *level,
 	return attr;
 }
 
+/* Programs skip a folder whose time has stayed, and many compare whole seconds. So a side that gets
+ * other names must not keep its second. The result depends on no clock, so all peers agree. */
+static int64_t time_for_new_names(const struct level *level, int64_t mtime_ns)
+{
+	for (size_t side = 0; side < SIDES; side++) {
+		const struct summary *before = &level->sides[side].summary;
+
+		if ((level->has_other_names[side] || level->merged.losers.len > 0) &&
+		    before->has_time &&
+		    clock_timespec(before->mtime_ns).tv_sec == clock_timespec(mtime_ns).tv_sec)
+			return mtime_ns <= INT64_MAX - NS_PER_S ? mtime_ns + NS_PER_S : mtime_ns;
+	}
+	return mtime_ns;
+}
+
 /* Shards that both sides have are not read. The entries there that inherit their stamps are the
  * same on both sides, so what they inherit follows the rule for such an entry. */
 static void choose_base(struct level *level)
@@ -476,6 +500,7 @@ static int write_folder(struct level *level, const struct stamped_entry *const e
 					     .changed = level->merge->stamping->stamp,
 					     .edited = true };
 	attr = merge_attr(level, entries, &ret->stamps.touched);
+	attr.mtime_ns = time_for_new_names(level, attr.mtime_ns);
 	return build_stamped_folder(level->merge->build, &base->link,
 				    (struct folder_edit *)(void *)level->merged.edits.data,
 				    level->merged.edits.len / sizeof(struct folder_edit), &attr,

@@ -24,6 +24,7 @@
 
 #include "content/overlay/databases.h"
 #include "content/overlay/internal.h"
+#include "util/clock.h"
 
 #define CONFLICT (-EBUSY)
 #define RETRY_MS 60000
@@ -75,8 +76,9 @@ static int prune(struct overlay *overlay, const char *name)
 struct step {
 	uint64_t number;
 	struct place to;
-	struct attr attr; /* in the new version */
-	bool keeps_mode;  /* The folder has an unstored change of its mode. */
+	struct attr attr;  /* in the new version */
+	bool keeps_mode;   /* The folder has an unstored change of its mode. */
+	bool has_new_time; /* The two versions have different times, as after a change of names. */
 };
 
 /* The comparison of a name's base with the new version. */
@@ -122,13 +124,14 @@ static int add_step(struct comparison *comparison, uint64_t number, const struct
 	r = overlay->base->attr(overlay->arg, to, inode.parent, true, &step.attr);
 	if (r == 0 && !S_ISDIR(step.attr.mode))
 		return CONFLICT;
-	if (r == 0 && inode.changed) {
+	if (r == 0 && (inode.changed || inode.touched)) {
 		struct place old = *to;
 		struct attr before;
 
 		cid_copy(&old.cid, from);
 		r = overlay->base->attr(overlay->arg, &old, inode.parent, true, &before);
-		step.keeps_mode = r == 0 && inode.attr.mode != before.mode;
+		step.keeps_mode = r == 0 && inode.changed && inode.attr.mode != before.mode;
+		step.has_new_time = r == 0 && step.attr.mtime_ns != before.mtime_ns;
 	}
 	return r != 0 ? r : buf_append(&comparison->steps, &step, sizeof(step));
 }
@@ -189,7 +192,7 @@ static int compare_entries(struct comparison *comparison, struct step folder)
 }
 
 /* The folder keeps a time that a program has set, and otherwise gets the later one, as in a merge.
- */
+ * If it would thus keep its time although it may get other names, that advances by a second. */
 static void put_step(struct overlay *overlay, const struct step *step)
 {
 	struct inode inode;
@@ -206,6 +209,8 @@ static void put_step(struct overlay *overlay, const struct step *step)
 		inode.attr.mtime_ns = step->attr.mtime_ns;
 		inode.attr.untimed = step->attr.untimed;
 		inode.touched = 0;
+	} else if (step->has_new_time && inode.attr.mtime_ns <= INT64_MAX - NS_PER_S) {
+		inode.attr.mtime_ns += NS_PER_S;
 	}
 	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
 }

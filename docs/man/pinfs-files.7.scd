@@ -359,6 +359,9 @@ other's change:
 - Both write different bytes to a file. The file that was stored later normally
   keeps the name, and the other one becomes a conflict copy. Changes that a
   start finds in the log count as stored when they were made.
+- Both add or remove names in one folder. It gets a time that is new on both
+  peers, so that programs such as *git* notice the names: the later one of their
+  times, and if necessary one second more.
 - One writes a file, and the other removes it or its folder. The file stays.
 - One writes a file, and the other renames it. Both names exist afterwards.
 - Both set the mode or the time of a file. The later change wins. If one writes

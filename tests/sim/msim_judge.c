@@ -356,16 +356,38 @@ static void check_attributes(const struct merge *merge, const struct msim_part *
 		}
 }
 
+static bool have_same_names(const struct msim_node *a, const struct msim_node *b)
+{
+	for (size_t i = 0; i < a->n_entries && i < b->n_entries; i++)
+		if (strcmp(a->entries[i].name, b->entries[i].name) != 0)
+			return false;
+	return a->n_entries == b->n_entries;
+}
+
+/* Inputs are merged in pairs, and each of these merges can add a second. A folder that a merge
+ * takes whole has the time that users gave it, so the second rule holds only for one pair. */
 static void check_folder_time(const struct merge *merge, const struct msim_part *folder)
 {
 	const struct msim_node *node = folder->nodes.v[0];
+	bool has_source = false, is_taken_whole = false, hides_names = false;
 
-	for (MSIM_EACH(const struct msim_part, old, merge->before))
-		if (old->place == folder->place &&
-		    ((const struct msim_node *)old->nodes.v[0])->time == node->time)
-			return;
-	fail_msg("ALTERED: no input of %s has the folder '%s' with its time",
-		 msim_label(merge->version), folder->path);
+	for (MSIM_EACH(const struct msim_part, part, merge->before)) {
+		const struct msim_node *old = part->nodes.v[0];
+
+		if (part->place != folder->place)
+			continue;
+		has_source |=
+		    old->time <= node->time && node->time - old->time < (int64_t)merge->inputs.n;
+		is_taken_whole |= msim_same_files(old, node);
+		hides_names |=
+		    old->time != 0 && old->time == node->time && !have_same_names(old, node);
+	}
+	if (!has_source)
+		fail_msg("ALTERED: no input of %s has the folder '%s' with its time",
+			 msim_label(merge->version), folder->path);
+	if (hides_names && !is_taken_whole && merge->inputs.n == 2)
+		fail_msg("UNNOTICED: %s has other names in '%s' than an input, but the same time",
+			 msim_label(merge->version), folder->path);
 }
 
 /* Whether a user wrote these bytes while another one wrote something else at or below the path. */

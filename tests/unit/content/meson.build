@@ -27,7 +27,7 @@ overlay_doubles = static_library('overlay_doubles', '../../sim/osim_cluster.c', 
   '../../sim/osim_model.c', '../../sim/osim_origins.c', '../../sim/osim_peers.c', '../../sim/sim_clock.c',
   '../../sim/osim_stamps.c', '../../../folders/versions/heads.c', 'overlay_peer.c', dependencies: [overlay_dep, sodium, unit])
 foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'lost_base', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats',
-  'lost_blocks', 'schedule']
+  'lost_blocks', 'merged_times', 'schedule']
   test(name, executable('test_' + name, 'test_' + name + '.c', link_whole: overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
     suite: name.startswith('foreign_') ? one_thread_long : one_thread, protocol: 'tap', env: test_env)
 endforeach

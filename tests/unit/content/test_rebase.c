@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "tests/unit/content/overlay_peer.h"
+#include "util/clock.h"
 
 static struct overlay *const there = &osim.there.overlay;
 static struct overlay_file draft;
@@ -221,6 +222,20 @@ TEST(unstored_changes_move_to_a_version_that_differs_elsewhere)
 {
 	begin_with_log();
 	check_log(true, "site: log=123 other=new ");
+}
+
+TEST(a_folder_with_a_later_unstored_name_gets_a_new_time_with_the_names_of_the_version)
+{
+	int64_t before_ns;
+
+	begin_with_log();
+	write_file(here, "ours", "later");
+	before_ns = peer_node(here, site_of(here), "sub")->attr.mtime_ns;
+	osim_settle(&osim.there);
+	assert_true(shows_other());
+	assert_int_equal(before_ns + NS_PER_S,
+			 peer_node(here, site_of(here), "sub")->attr.mtime_ns);
+	store_and_end("site: log=12 other=new ours=later ");
 }
 
 TEST(unstored_changes_stay_on_their_base_if_the_version_differs_at_their_path)
