@@ -16,6 +16,8 @@ files/NAME/...                 the present version of a folder
 files/NAME~versions/TIME/...   its earlier versions (not listed)
 files/~versions/TIME/NAME/...  all folders at one time (not listed)
 files/~versions/TIME.json      the dump that sets them back
+files/~versions/TIME.vanished.json
+                               the dump that brings back vanished folders
 files/NAME~stored              waits until it is stored (not listed)
 files/NAME~abcd1234/...        another pin or version of that name
 ```
