@@ -379,10 +379,11 @@ newest 1000, need only their minimum of copies. Problems are listed with the
 most severe one first, and a button that deletes something asks first. The age
 of the backup is that of this peer's last complete save, daily or by hand.
 
-The last check of a machine is the start of its last complete scrub. New
-versions are checked when they arrive. "Details" has the ID, the version and the
-connections of a machine, its maintenance, and "Take out of service". The
-fragments *#machines* and *#peers* lead to the list of machines.
+The machines and their free space are those of _peers/list_. The last check of a
+machine is the start of its last complete scrub. New versions are checked when
+they arrive. "Details" has the ID, the version and the connections of a machine,
+its maintenance, and "Take out of service". The fragments *#machines* and
+*#peers* lead to the list of machines.
 
 "Undo" normally stays beside a change as long as its folder has not changed
 again. For other pins, it reverts each pin that has not changed again. The

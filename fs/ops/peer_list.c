@@ -10,6 +10,7 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/members/roster.h"
 #include "cluster/members/seen.h"
 #include "fs/ops/views.h"
 #include "util/clock.h"
@@ -88,23 +89,17 @@ static void add_name(struct table *table, struct row *row, enum column column,
 	add_item(table, row, column, word);
 }
 
-static void note_metric(void *arg, const struct metric *metric)
-{
-	*(struct metric *)arg = *metric;
-}
-
 static void add_free_space(struct table *table, struct row *row)
 {
 	static const char *const units[] = { "B", "KB", "MB", "GB", "TB", "PB", "EB" };
-	struct metric metric = { 0 };
+	const int64_t bytes = roster_free_bytes(table->cluster, &row->peer);
 	size_t unit = 0;
 	char text[32];
 	double size;
 
-	cluster_find_metric(table->cluster, "freespace", &row->peer, note_metric, &metric);
-	if (!metric.valid || metric.expire_ns < clock_now_ns() || metric.weight < 0)
+	if (bytes < 0)
 		return;
-	for (size = (double)metric.weight; size >= 999.5; unit++)
+	for (size = (double)bytes; size >= 999.5; unit++)
 		size /= 1000;
 	snprintf(text, sizeof(text), "%.*f%s", unit > 0 && size < 9.95, size, units[unit]);
 	add_item(table, row, COLUMN_FREE, text);
@@ -162,36 +157,20 @@ static void add_row(struct table *table, const struct peerid *peer)
 				 .is_self =
 				     peerid_equal(peer, &cluster_options(table->cluster)->self) };
 
-	if (!find_row(table, peer) && buf_append(&table->rows, &row, sizeof(row)) < 0)
+	if (buf_append(&table->rows, &row, sizeof(row)) < 0)
 		table->error = -ENOMEM;
 }
 
-static bool add_member(void *arg, const struct member *member)
+static void add_rows(struct table *table)
 {
-	if (member->alive || member->present)
-		add_row(arg, &member->peer);
-	return true;
-}
+	struct buf peers = BUF_INIT(0);
 
-/* A peer that has no connection at all also lists the peers that it tries to meet. */
-static void add_rows(struct table *table, const struct buf *unreached)
-{
-	struct buf seen = BUF_INIT(0);
-	struct cluster_network net;
-
+	if (roster_list(table->cluster, &peers) < 0)
+		table->error = -ENOMEM;
 	add_row(table, &(struct peerid){ 0 });
-	add_row(table, &cluster_options(table->cluster)->self);
-	cluster_each_member(table->cluster, add_member, table);
-	seen_members(table->cluster, &seen, &seen);
-	for (size_t at = 0; at < seen.len; at += sizeof(struct peerid))
-		add_row(table, (const void *)(seen.data + at));
-	buf_deinit(&seen);
-	if (!cluster_network(table->cluster, &net) || net.trusted_connected > 0)
-		return;
-	for (size_t at = 0; at < unreached->len; at += sizeof(struct cluster_unreached))
-		add_row(table,
-			&((const struct cluster_unreached *)(const void *)(unreached->data + at))
-			     ->peer);
+	for (size_t at = 0; at < peers.len; at += sizeof(struct peerid))
+		add_row(table, (const void *)(peers.data + at));
+	buf_deinit(&peers);
 }
 
 static void fill_row(struct table *table, struct row *row, const struct buf *unreached)
@@ -283,7 +262,7 @@ static int render_peer_list(struct call *call, uint64_t ino, struct buf *out, in
 
 	link_view_init(&table.links, table.cluster);
 	table.error = cluster_list_unreached(table.cluster, &unreached);
-	add_rows(&table, &unreached);
+	add_rows(&table);
 	rows = rows_of(&table, &n);
 	if (table.error == 0) {
 		for (enum column column = 0; column < COLUMNS; column++)

@@ -16,7 +16,7 @@ export async function openMachine(shownPeer) {
 	});
 	const facts = Object.entries({
 		State: stateOf(peer),
-		Space: space(peer, peers.reduce((sum, { used }) => sum + used, 0)),
+		'Free space': peer.free === null ? 'unknown' : size(peer.free),
 		'Connected to': peer.up && connectionsOf(peer, peers),
 		Version: peer.version,
 		ID: identifier(peer.id, 'the ID'),
@@ -58,12 +58,4 @@ function stateOf({ up, since, error, maintenance }) {
 	return element('span', { class: `state ${kind}` }, up ? 'online' : 'offline', up || !since ? '' : ` since ${clock(since)}`,
 		maintenance ? element('span', { class: 'reason muted' }, `in maintenance until ${clock(maintenance)}`) : null,
 		error ? element('span', { class: 'reason' }, errorText(error)) : null);
-}
-
-/** @all is the number of bytes on all machines, of which this one has a share. */
-function space({ used, total }, all) {
-	if (used === null)
-		return 'unknown';
-	return [`${size(used)} used, which is ${Math.round(100 * used / (all || 1))}\u00a0% of what all machines use`,
-		total !== null && element('meter', { value: used, max: total, high: total * 0.9, optimum: 0, 'aria-label': 'Used space' })];
 }

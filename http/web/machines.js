@@ -39,12 +39,12 @@ export function machineList() {
 }
 
 function cells(row) {
-	const { self, maintenance, used, total, full, checked } = row.peer;
+	const { self, maintenance, free, full, checked } = row.peer;
 
 	return [
 		['name', nameOf(row.peer), self && element('span', { class: 'muted' }, ' (this machine)')],
 		['status progress', stateOf(row), maintenance && note(`It is in maintenance until ${clock(maintenance)}.`), row.unstored.map(note)],
-		['size', total !== null && [`${size(Math.max(total - used, 0))} free`, full && note(`full ${fromNow(full)}`)]],
+		['size', free !== null && [`${size(free)} free`, full && note(`full ${fromNow(full)}`)]],
 		['checked muted', checked === undefined ? 'unknown' : time(checked) || 'not yet'],
 		['tools', button('Details', 'quiet', () => openMachine(row.peer), { 'aria-label': `Details of ${nameOf(row.peer)}`, 'aria-haspopup': 'dialog' })],
 	];

@@ -108,7 +108,9 @@ void web_refuse_page(struct http_request *rq)
 
 /* ---- numbers and problems ---- */
 
-bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total)
+/* Stores the size of this peer's Kubo repository, and the size that it can reach. Their difference
+ * is what df shows as free. Returns false if they are unknown. */
+static bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total)
 {
 	struct tracker *tracker = cluster_tracker(rq->cluster);
 	struct tracker_kubo kubo = { 0 };

@@ -21,7 +21,7 @@ function problem(kind, text, remedy) {
  * is no problem in itself. @pins is undefined until the whole cluster was counted.
  */
 export function problemsOf(state, peers, pins) {
-	const isAnyOffline = peers.some(({ up }) => !up);
+	const isAnyOffline = peers.some(({ up, since }) => !up && since); // A machine that was never reached has no time.
 	const failed = (pins?.pin_error ?? 0) - explainedPins(state.reports);
 
 	return [

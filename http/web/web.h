@@ -215,11 +215,7 @@ bool web_is_read_only(const struct http_request *rq);
  * to this peer (a DNS rebinding attack). The request must have a Host header. */
 void web_refuse_page(struct http_request *rq);
 
-/* Stores the size of this peer's Kubo repository in *@ret_used, and the size that it can reach in
- * *@ret_total. Their difference is what df shows as free. Returns false if they are unknown. */
-bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total);
-
-/* Handles GET /web/peers: lists the members, including those that are down. */
+/* Handles GET /web/peers: lists the peers of peers/list, with their free space. */
 void web_get_peers(struct http_request *rq);
 
 /* ---- disk space ---- */

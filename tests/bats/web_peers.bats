@@ -70,7 +70,7 @@ setup_file() {
 }
 
 @test "a peer alone shows itself" {
-	api GET /web/peers | jq -e 'length == 1 and (.[0] | .name == "alpha" and .self and .up and .used == null)'
+	api GET /web/peers | jq -e 'length == 1 and (.[0] | .name == "alpha" and .self and .up and .free == null)'
 }
 
 # shows PATH FILTER: whether the filter is true for the answer.
@@ -79,7 +79,7 @@ shows() {
 }
 
 @test "a peer whose Kubo cannot be reached says so, and its former space is not shown" {
-	wait_for 10 shows /web/peers '.[0] | .up and (.error | test("connection refused")) and .used == null'
+	wait_for 10 shows /web/peers '.[0] | .up and (.error | test("connection refused")) and .free == null'
 }
 
 @test "the page knows that pins cannot be changed on a follower" {

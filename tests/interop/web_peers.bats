@@ -31,12 +31,21 @@ peers() {
 	rest "$1" web/peers | jq -e "sort_by(.name) | $2"
 }
 
+# is_like_list N: whether host N shows the members of its peers/list, and the free space that they have published.
+is_like_list() {
+	diff <(awk 'NR > 1 { print $NF, $2 ~ /^up/ ? "true" : "false" }' "$(mnt "$1")/peers/list" | sort) \
+		<(rest "$1" web/peers | jq -r '.[] | "\(.id) \(.up)"' | sort) &&
+		diff <(jq -r '.[] | "\(.peer) \(.value)"' "$(mnt "$1")/health/metrics/freespace.json" | sort) \
+			<(rest "$1" web/peers | jq -r '.[] | select(.free) | "\(.id) \(.free)"' | sort)
+}
+
 @test "members are shown with their names, versions, connections and Kubo's space" {
 	wait_for 20 peers 1 'map(.name) == ["host1", "host2", "host3"] and all(.up and .since == "" and .version != "")'
-	wait_for 20 peers 1 '.[1].used > 0 and .[1].total > .[1].used and .[1].error == "" and (.[2].error | test("Kubo|refused"))'
-	peers 1 'map(.self) == [true, false, false] and .[2].used == null and .[2].total == null
+	wait_for 20 peers 1 '.[1].free > 0 and .[1].error == "" and (.[2].error | test("Kubo|refused"))'
+	peers 1 'map(.self) == [true, false, false] and .[2].free == null
 		and (.[0].connected | sort) == (map(.id) | sort)'
-	peers 2 '.[1].self and .[1].used > 0'
+	wait_for 20 peers 2 '.[1].self and .[1].free > 0'
+	wait_for 20 is_like_list 1
 }
 
 # known FILTER: whether the answers of all members are in the list of pins by status, and the filter is true for it.
@@ -46,10 +55,11 @@ known() {
 
 @test "the page shows what is known while a member does not answer, and the rest later" {
 	local pid status=0
+	wait_for 20 peers 1 '.[1].free > 0'
 	pid=$(pid_of "$(mnt 3)")
 	kill -STOP "$pid"
 	rest 1 'web/pins?sort=status' | jq -e '.known == false and .of == 0' || status=1
-	peers 1 'length == 3 and .[1].used > 0' && rest 1 web/pins && rest 1 web/state | jq -e '.pins.of == 0' || status=1
+	peers 1 'length == 3 and .[1].free > 0' && rest 1 web/pins && rest 1 web/state | jq -e '.pins.of == 0' || status=1
 	kill -CONT "$pid"
 	[ "$status" = 0 ]
 	wait_for 20 known '.of == 0'
@@ -113,10 +123,11 @@ is_lost() {
 	pinfs_stop "$(mnt 3)"
 	wait_for 20 peers 1 '.[2].up == false'
 	rest 1 "peers/remove/$(peer_id 3)" -X POST
-	peers 1 'map(.name) == ["host1", "host2"]'
+	wait_for 20 peers 1 'map(.name) == ["host1", "host2"]'
 	grep -L "$(peer_id 3)" "$(mnt 1)"/pins/*.json | grep -c . | grep -Fx 2
 	ours_start 3
 	wait_for 20 peers 1 'length == 3 and all(.up)'
+	echo "/p2p/$(peer_id 3)" >"$(mnt 1)/peers/add"
 }
 
 @test "the page has one list of machines, with their space, their details, and since when one is offline" {
@@ -135,8 +146,7 @@ is_lost() {
 		wait image 3 machines, 1 connection.
 		shots machines
 		click button Details of host2
-		wait meter Used space
-		wait % of what all machines use
+		wait term Free space
 		wait all others
 		wait $(rest 1 web/peers | jq -r '.[] | select(.name == "host2").version')
 		wait button Copy the ID
@@ -209,6 +219,21 @@ is_lost() {
 		printf '%s\n' "wait in maintenance until" "click button Details of host2" "click button Maintenance" "click button End it" "wait The maintenance has ended."
 	} | on 1 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" >"$shown"
 	wait_for 20 peers 2 '.[1] | has("maintenance") | not'
+}
+
+@test "a machine that was shut out is neither in peers/list nor on the page" {
+	wait_for 20 peers 1 'any(.name == "host2")'
+	pinfs_stop "$(mnt 2)"
+	wait_for 20 peers 1 'any(.name == "host2" and .up == false)'
+	pinfs_stop "$(mnt 1)"
+	CLUSTER_CRDT_TRUSTEDPEERS=$(peer_id 3) ours_start 1
+	wait_for 20 peers 1 'map([.name, .up]) == [["host1", true], ["host3", true]]'
+	wait_for 20 is_like_list 1
+
+	pinfs_stop "$(mnt 1)"
+	ours_start 1
+	ours_start 2
+	wait_for 20 peers 1 'length == 3 and all(.up)'
 }
 
 @test "in raft, the peerset says who is a member" {

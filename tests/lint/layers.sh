@@ -94,6 +94,7 @@ cluster/members/no_copies.h
 cluster/members/others.h
 cluster/members/peer_names.h
 cluster/members/privacy.h
+cluster/members/roster.h
 cluster/members/seen.h
 cluster/members/space.h
 cluster/pins/added.h

@@ -8,7 +8,7 @@ const ALONE = 'not_connected';
 /** Returns the kind and the sentence for a cluster of nas, which shows the page, and laptop. */
 function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}, pins = {} }) {
 	const complete = { answered: true, lacking: { count: 0 } };
-	const peers = [{ id: 'a', name: 'nas', self: true, up: true, error: '' }, { id: 'b', name: 'laptop', up: true, error: '', ...laptop }];
+	const peers = [{ id: 'a', name: 'nas', self: true, up: true, error: '' }, { id: 'b', name: 'laptop', up: true, since: '2026-03-01T18:02:11Z', error: '', ...laptop }];
 	const all = { pin_error: 0, too_few: 0, ...pins };
 	const machines = { a: complete, b: report && { ...complete, ...report } };
 	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, given_up: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
@@ -22,6 +22,7 @@ for (const [facts, expected] of [
 	[{ laptop: { up: false }, kinds: [ALONE] }, 'good: Your files are safe; laptop is offline.'],
 	[{ laptop: { up: false }, kinds: [ALONE], tally: { uncounted: { count: 2 } } },
 		'calm: Your files are stored, but not all copies can be counted at the moment; laptop is offline.'],
+	[{ laptop: { up: false, since: '' }, kinds: [ALONE] }, 'bad: 1 problem needs your attention.'], // It was never reached.
 	[{ kinds: [ALONE] }, 'bad: 1 problem needs your attention.'],
 	[{ laptop: { up: false }, kinds: [ALONE, 'too_few_copies'] }, 'bad: 1 problem needs your attention.'],
 	[{ laptop: { error: 'connection refused', failing: true }, kinds: ['scrub_overdue'] }, 'bad: 2 problems need your attention.'],
