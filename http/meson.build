@@ -2,7 +2,7 @@ python = import('python').find_installation()
 web_files = custom_target('web_files.c', output: 'web_files.c',
   input: ['web/embed.py', 'web/index.html', 'web/refused.html', 'web/style.css', 'web/files.css', 'web/icon.svg', 'web/app.js',
     'web/page.js', 'web/peer.js', 'web/words.js', 'web/advice.js', 'web/changes.js', 'web/options.js', 'web/overview.js', 'web/pins.js',
-    'web/machines.js', 'web/machine.js', 'web/connections.js', 'web/verdict.js', 'web/events.js',
+    'web/machines.js', 'web/machine.js', 'web/connections.js', 'web/health.js', 'web/verdict.js', 'web/events.js',
     'web/selection.js', 'web/details.js', 'web/folder.js', 'web/latest.js', 'web/add.js', 'web/backup.js',
     'web/drops.js', 'web/share.js', 'web/invite.js', 'web/conflicts.js', 'web/files.js', 'web/paths.js', 'web/listing.js',
     'web/rows.js', 'web/entry.js', 'web/place.js', 'web/marked.js', 'web/menu.js', 'web/pictures.js', 'web/edits.js',

@@ -371,13 +371,24 @@ see no editing controls. _docs/web-page.md_ introduces it.
 - An HTML or SVG file opens in a sandbox, without scripts and without access to
   the peer.
 
-## Overview
+## The verdict
+
+The header of each view has the verdict. The title of the tab has it too if a
+problem needs attention, or if *pinfs* fails to answer within 10 seconds.
 
 "Your files are safe" ignores notices about missing files in earlier versions.
 For that sentence, pins that _files/_ did not make, and folders beyond the
-newest 1000, need only their minimum of copies. Problems are listed with the
-most severe one first, and a button that deletes something asks first. The age
-of the backup is that of this peer's last complete save, daily or by hand.
+newest 1000, need only their minimum of copies.
+
+The overview renews the verdict every 2 seconds, and other views every 5. Those
+count copies, and failed pins on other machines, only if the pinset has at most
+2000 pins. A hidden tab counts nothing, and asks for problems once a minute.
+
+## Overview
+
+Problems are listed with the most severe one first, and a button that deletes
+something asks first. The age of the backup is that of this peer's last complete
+save, daily or by hand.
 
 The machines and their free space are those of _peers/list_. The last check of a
 machine is the start of its last complete scrub. New versions are checked when

@@ -1,25 +1,38 @@
-// Chooses the page by the fragment of the address.
+// Chooses the page by the fragment of the address, and fills the header.
 import { addDropped } from './add.js';
 import * as backup from './backup.js';
 import { acceptDrops } from './drops.js';
 import * as files from './files.js';
+import { health, startHealth, watchHealth } from './health.js';
 import * as overview from './overview.js';
-import { closeDialogs, fail, say } from './page.js';
+import { closeDialogs, fail, say, update } from './page.js';
 import { json } from './peer.js';
 import * as pins from './pins.js';
 import * as space from './space.js';
+import { verdict } from './verdict.js';
 import { visible } from './words.js';
 
 const pages = { files, overview, pins, space, backup, machines: overview, peers: overview };
 const main = document.getElementById('main');
 let peer = '';
+let alarm = ''; // the verdict, if something is wrong
 let first; // the page of the bare address, once that is known
 let page;
 let leave;
 let change; // shows another query on the same page
 
 function showTitle() {
-	document.title = visible([main.dataset.place, main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – '));
+	document.title = visible([alarm, main.dataset.place, main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – '));
+}
+
+function showVerdict() {
+	const { kind, text } = verdict(health);
+	const line = document.getElementById('verdict');
+
+	line.className = `is-${kind}`;
+	update(line.firstChild, text);
+	alarm = kind === 'bad' ? `⚠ ${text.replace(/\.$/, '')}` : '';
+	showTitle();
 }
 
 function open() {
@@ -48,6 +61,7 @@ function open() {
 		if (present)
 			main.ariaLabel = link.textContent;
 	}
+	document.querySelector('header').classList.toggle('detailed', page === overview);
 	delete main.dataset.place;
 	main.replaceChildren();
 	change = page.show(main, query, leave.signal);
@@ -85,6 +99,8 @@ document.querySelector('.skip').addEventListener('click', (event) => {
 });
 addEventListener('hashchange', open);
 acceptDrops((dropped) => page && addDropped(dropped).catch(fail));
+watchHealth(showVerdict);
 open();
+startHealth();
 arrange().catch(fail);
 showName().catch(fail);

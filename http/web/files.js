@@ -3,6 +3,7 @@
 import { receiveDrops } from './drops.js';
 import { entryRow } from './entry.js';
 import { openSearch } from './find.js';
+import { watchHealth } from './health.js';
 import { removedNames } from './history.js';
 import { entriesOf, FILES_CHANGED, followFolder, storingFailure } from './listing.js';
 import { selection } from './marked.js';
@@ -11,6 +12,7 @@ import { contentAddress, download, folderAddress, join, lastName, parentOf, titl
 import { ignore, keep } from './peer.js';
 import { openPreview } from './pictures.js';
 import { emptyState, folderHead } from './place.js';
+import { hasHistory } from './rewind_times.js';
 import { windowOfRows } from './rows.js';
 import { upload } from './upload.js';
 
@@ -52,6 +54,7 @@ function showFolder(main, path, firstView, from, signal) {
 		names: [], // those that match the filter, in the shown order
 		selected: new Set(),
 		top: null, // the attributes of the name directly in files/ that contains the folder
+		hadFolders: undefined, // whether an empty files/ is known to have had names; undefined until the peer has said that
 		addressOf: (other) => folderAddress(other, { sort: place.view.sort, time: versionOf(other) && place.view.time }),
 		pictureAddress: (picture) => folderAddress(path, { ...place.view, path, picture }),
 		select: (...what) => marked.select(...what),
@@ -76,6 +79,7 @@ function showFolder(main, path, firstView, from, signal) {
 	let revealed = from && parentOf(from) === path ? lastName(from) : null;
 	let preview;
 	let searchBox;
+	let isHistoryAsked = false;
 
 	function order() {
 		const wanted = place.view.sort || 'name';
@@ -89,10 +93,27 @@ function showFolder(main, path, firstView, from, signal) {
 		go({ sort: order() === first ? second : first });
 	}
 
+	function learnHistory() {
+		const { folder, items } = place.listing;
+
+		if (items.size > 0) {
+			place.hadFolders = true;
+		} else if (folder && !isHistoryAsked) {
+			isHistoryAsked = true;
+			Promise.resolve(folder.rewindable && hasHistory(signal)).catch(ignore).then((isKnown) => {
+				place.hadFolders ||= Boolean(isKnown);
+				if (!signal.aborted)
+					refresh();
+			});
+		}
+	}
+
 	function refresh() {
 		const { listing } = place;
 		const isFile = listing.folder && listing.folder.type !== 'folder';
 
+		if (!path)
+			learnHistory();
 		place.names = listing.arranged(order(), place.view.filter ?? '');
 		list.hidden = place.names.length === 0;
 		empty.hidden = !list.hidden;
@@ -167,6 +188,8 @@ function showFolder(main, path, firstView, from, signal) {
 	rememberScrolling(signal, () => scrollPosition === null);
 	takeDrops(place, main, signal);
 	open(firstView, false);
+	if (!path)
+		watchHealth(() => list.hidden && refresh(), signal); // Problems explain an empty files/.
 	return { path, time: firstView.time, open };
 }
 

@@ -1,19 +1,20 @@
-// The overview: whether the files are safe, the problems, the age of the backup, the machines, the conflicts, and the latest changes.
+// The overview: the problems, the age of the backup, the machines, the conflicts, and the latest changes.
 import { conflictList } from './conflicts.js';
 import { eventLog } from './events.js';
+import { followInDetail, health, watchHealth } from './health.js';
 import { latestChanges } from './latest.js';
 import { machineList } from './machines.js';
 import { element, update } from './page.js';
-import { json, keep } from './peer.js';
+import { ignore, json, keep } from './peer.js';
 import { problemList } from './problems.js';
 import { dailyState, lastBackup } from './saves.js';
-import { problemsOf, verdict } from './verdict.js';
+import { verdict } from './verdict.js';
 import { count, number } from './words.js';
 
 const MACHINES = ['#machines', '#peers']; // Both fragments lead to the section "Machines".
 
 export function show(main, query, signal) {
-	const answer = element('div', { role: 'status' }, banner(verdict([]), []));
+	const answer = element('div', { role: 'status' });
 	const backup = element('p', { class: 'backup-age' });
 	const machines = machineList();
 	const figures = element('dl', { class: 'figures' });
@@ -22,44 +23,28 @@ export function show(main, query, signal) {
 	const events = eventLog(signal);
 	const firstSteps = element('p', { class: 'muted edits', hidden: true }, 'The cluster stores what you upload in ', element('a', { href: '#files' }, 'Files'),
 		', or copy into the folder files/ of the mount.');
-	const facts = {}; // the latest replies; a large pinset is counted for seconds
 
 	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer, backup, machines.node,
 		firstSteps, conflictList(signal), pinCounters, changes.node, events.node);
 
 	function refresh() {
-		const { state, peers, tally, pins, saves } = facts;
+		const { state, peers, tally, pins } = health;
+		const { kind, problems } = verdict(health);
 
-		update(backup, saves && [lastBackup(saves), ` ${dailyState(saves)} `,
-			element('a', { href: '#backup' }, saves.daily > 0 ? 'Show the snapshots' : 'Turn them on')]);
 		machines.show(peers, tally);
-		if (!state || !peers) {
-			update(answer, banner(verdict([]), []));
+		update(answer, problems.length > 0 && element('div', { class: `problems is-${kind}` }, problemList(problems)));
+		if (!state)
 			return;
-		}
-		const problems = problemsOf(state, peers, pins);
-
-		update(answer, banner(verdict(problems, peers, tally, pins), problems));
 		firstSteps.hidden = state.pins.of > 0 || state.files;
 		pinCounters.hidden = tally ? tally.other_pins === 0 : state.files || state.pins.of === 0;
 		update(figures, figuresOf(state, pins));
 	}
 
-	/** Keeps a fact up to date. After a failure it is unknown, so that an old "safe" never stays on the page. */
-	function follow(name, path, isCheap = () => false) {
-		keep(async () => {
-			try {
-				const reply = await json('GET', path, { signal });
+	async function loadSaves() {
+		const saves = await json('GET', 'web/saves', { signal }).catch(ignore);
 
-				facts[name] = reply.known === false ? undefined : reply;
-				return isCheap(reply);
-			} catch (error) {
-				facts[name] = undefined;
-				throw error;
-			} finally {
-				refresh();
-			}
-		}, signal);
+		update(backup, saves && [lastBackup(saves), ` ${dailyState(saves)} `,
+			element('a', { href: '#backup' }, saves.daily > 0 ? 'Show the snapshots' : 'Turn them on')]);
 	}
 
 	function scroll() {
@@ -67,19 +52,13 @@ export function show(main, query, signal) {
 			machines.heading.focus();
 	}
 
-	follow('state', 'web/state');
-	follow('saves', 'web/saves');
-	follow('peers', 'web/peers', () => true);
-	follow('tally', 'web/machines', (tally) => tally.other_pins === 0);
-	follow('pins', 'web/pins?sort=status&limit=1&versions=hide', (pins) => !pins.known);
+	followInDetail(signal);
+	watchHealth(refresh, signal);
+	keep(loadSaves, signal);
 	keep(events.load, signal);
 	keep(changes.load, signal);
 	scroll();
 	return scroll;
-}
-
-function banner({ kind, text }, problems) {
-	return element('div', { class: `verdict is-${kind}` }, element('p', {}, text), problems.length > 0 && problemList(problems));
 }
 
 /** The pins are counted by their status in the whole cluster without earlier versions or, until that is known, on this peer. */

@@ -3,6 +3,7 @@ import { conflictHint } from './conflicts.js';
 import { openCopies } from './copies.js';
 import { newFolder, restoreAll } from './edits.js';
 import { copiesOf, storingState } from './entry.js';
+import { health } from './health.js';
 import { openDeleted, openHistory } from './history.js';
 import { NAMES_MAX, storingFailure } from './listing.js';
 import { button, element, filePicker, update } from './page.js';
@@ -15,6 +16,7 @@ import { upload } from './upload.js';
 import { count, moment, number } from './words.js';
 
 const FAILURES_MAX = 3;
+const REMOVALS = ['folders_vanished', 'names_removed']; // These kinds of problems explain an empty files/.
 
 function breadcrumbs({ path, addressOf }, heading) {
 	const root = versionOf(path)?.root ?? '';
@@ -124,7 +126,7 @@ export function folderHead(place, search, signal) {
 }
 
 /** What stands in the place of the rows if there are none. */
-export function emptyState({ path, listing: { folder, error, items }, view, search }) {
+export function emptyState({ path, listing: { folder, error, items }, view, search, hadFolders }) {
 	const line = (...content) => element('p', {}, ...content);
 	const title = (text) => element('h3', {}, text);
 
@@ -141,7 +143,14 @@ export function emptyState({ path, listing: { folder, error, items }, view, sear
 		return [line(`No name in this folder contains "${view.filter}".`), element('div', { class: 'row' }, button('Search the subfolders too', '', search))];
 	if (path)
 		return [title('This folder is empty.'), folder.writable && line('Drop files and folders here, or choose "Upload files".')];
-	return [title('There are no files yet.'), folder.writable && [
+	if (health.state?.reports.some(({ kind }) => REMOVALS.includes(kind))) {
+		return [title('All folders have been removed.'), line('If you did not intend that, act soon: they are kept only for a limited time.'),
+			element('div', { class: 'row' }, element('a', { class: 'button primary', href: '#overview' }, 'Show how to bring them back'))];
+	}
+	if (hadFolders === undefined || !(health.state || health.failures.state))
+		return line('Loading …');
+	return [title(hadFolders || !health.state ? 'There are no files now.' : 'There are no files yet.'), folder.writable && [
+		hadFolders && folder.rewindable && line('To bring back earlier folders, use "Set all folders back" in ', element('a', { href: '#backup' }, 'Backup'), '.'),
 		line('Drop files and folders here, or choose "Upload files". The cluster stores them, and every machine shows them.'),
 		line('You can also copy them into the mounted folder: ', element('code', {}, 'cp -r ~/photos ~/pinfs/files/'))]];
 }

@@ -8,6 +8,7 @@
 #include "cluster/context/options.h"
 #include "cluster/journal/journal.h"
 #include "cluster/members/members_json.h"
+#include "cluster/safety/complete.h"
 #include "cluster/safety/rights.h"
 #include "cluster/shown.h"
 #include "content/content.h"
@@ -181,8 +182,9 @@ static int add_problems(const struct http_front_options *opt, json_t *state)
 
 void web_get_state(struct http_request *rq)
 {
-	json_t *state = json_pack("{s:b,s:o,s:b}", "read_only", web_is_read_only(rq), "pins",
-				  web_own_pins(rq), "files", web_has_files(rq));
+	json_t *state = json_pack("{s:b,s:o,s:b,s:b}", "read_only", web_is_read_only(rq), "pins",
+				  web_own_pins(rq), "files", web_has_files(rq), "current",
+				  cluster_caught_up(rq->cluster));
 	const int r = add_problems(&rq->front->opt, state);
 	json_int_t used, total;
 

@@ -1,4 +1,4 @@
-// The sentence at the top of the overview: whether the files are safe, and each machine is up to date.
+// The sentence in the header of each view: whether the files are safe, and each machine is up to date.
 import { errorText } from './advice.js';
 import { count, listed, nameOf } from './words.js';
 
@@ -20,7 +20,7 @@ function problem(kind, text, remedy) {
  * Returns the problems of the cluster: those of this peer, and the failures on other machines. A machine that is offline
  * is no problem in itself. @pins is undefined until the whole cluster was counted.
  */
-export function problemsOf(state, peers, pins) {
+function problemsOf(state, peers, pins) {
 	const isAnyOffline = peers.some(({ up, since }) => !up && since); // A machine that was never reached has no time.
 	const failed = (pins?.pin_error ?? 0) - explainedPins(state.reports);
 
@@ -64,20 +64,45 @@ function exceptions({ machines }, peers) {
 	].filter(([names]) => names.length > 0).map(([names, one, several]) => `${listed(names)} ${names.length === 1 ? one : several}`);
 }
 
-/**
- * Returns the sentence, and its kind: "good", "calm", "wait" or "bad". It is never good while a problem is listed.
- * @tally and @pins are the replies of web/machines and web/pins, or undefined while they are unknown.
- */
-export function verdict(problems, peers, tally, pins) {
+/** Returns the kind and the words while the copies are not counted. */
+function withoutCount({ failures, isUncounted }) {
+	if (isUncounted)
+		return { kind: 'calm', text: 'No problem is reported. Open the overview to count the copies.' };
+	const failure = failures.tally || failures.pins;
+
+	return failure ? { kind: 'wait', text: `The copies cannot be counted. ${failure}` } : { kind: 'calm', text: 'Counting the copies on all machines …' };
+}
+
+function sentence(problems, health) {
+	const { state, peers, tally, pins } = health;
+
 	if (problems.some(({ kind }) => !PASSING.includes(kind)))
 		return { kind: 'bad', text: `${count(problems.length, 'problem')} need${problems.length === 1 ? 's' : ''} your attention.` };
 	if (problems.some(({ kind }) => kind === 'files_awaited'))
 		return { kind: 'wait', text: 'Some files have not arrived yet.' };
+	if (!state.current)
+		return { kind: 'calm', text: 'This machine is getting the latest changes from the others …' };
 	if (!tally || !pins)
-		return { kind: 'calm', text: 'Counting the copies on all machines …' };
+		return withoutCount(health);
 	const [kind, words] = safety(tally, peers, pins);
 	const others = exceptions(tally, peers);
 	const end = others.length > 0 ? `; ${others.join(', and ')}` : kind === 'good' && peers.length > 1 ? ', and every machine is up to date' : '';
 
 	return { kind: kind === 'good' && problems.length > 0 ? 'calm' : kind, text: `${words}${end}.` };
+}
+
+/**
+ * Returns the `text` of the sentence for @health (see health.js), its `kind`, and the `problems`. The kind is "good", "calm",
+ * "wait" or "bad". It is never good while a problem is listed, or a fact is unknown.
+ */
+export function verdict(health) {
+	const { state, peers, pins, failures } = health;
+
+	if (failures.state || failures.peers)
+		return { kind: 'bad', text: 'The state of your files is unknown, because pinfs does not report it.', problems: [] };
+	if (!state || !peers)
+		return { kind: 'calm', text: 'Checking your files …', problems: [] };
+	const problems = problemsOf(state, peers, pins);
+
+	return { ...sentence(problems, health), problems };
 }

@@ -59,7 +59,8 @@ void web_stop(struct http_server *server);
 /* Handles GET / and GET /web/{file}: serves a static file of the page. */
 void web_get_file(struct http_request *rq);
 
-/* Handles GET /web/state: replies with the counters and problems that the overview shows. */
+/* Handles GET /web/state: replies with the counters and problems of this peer. Every view polls it,
+ * so it reads no pins, and asks no other peer. */
 void web_get_state(struct http_request *rq);
 
 /* Handles GET /web/machines: replies with what each machine lacks, the folders without a second

@@ -149,6 +149,22 @@ overview() {
 	have_texts "$M/files/~versions/$version"
 }
 
+@test "each view of the web page shows the verdict, and the title of the tab and an empty Files show an alarm" {
+	local view
+	make_folders "${names[@]}"
+	{
+		printf '%s\n' "click link Files" "wait link letters" "wait link Your files are stored, but only on" "check document.title.startsWith('Files')" \
+			"run rm $M/pins/*.json" "wait heading All folders have been removed." reload "wait heading All folders have been removed." \
+			"gone no files yet" "shots alarm-files"
+		for view in Pins Space Backup Files; do
+			printf '%s\n' "click link $view" "check document.title.startsWith('⚠ 1 problem needs your attention – $view')" \
+				"wait link 1 problem needs your attention."
+		done
+		printf '%s\n' "click link 1 problem" "click button Dismiss" "check document.title.startsWith('Overview')" "click link Files" \
+			"wait heading There are no files now."
+	} | overview
+}
+
 @test "on the web page, an alarm offers to bring the folders back, and a collection first names what would go" {
 	make_folders "${names[@]}"
 	vanish 3

@@ -326,7 +326,7 @@ browse() {
 		run echo "$PWD/away/2026-12-01T09-30-00Z.car" >"$M/archive/restore"
 		click link Overview
 		wait has not brought everything back
-		check !document.querySelector('.verdict').textContent.includes('\u0060')
+		check !document.querySelector('.problems').textContent.includes('\u0060')
 	EOF
 }
 

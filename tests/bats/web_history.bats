@@ -124,14 +124,14 @@ load lib/web_files
 		poll grep -x encrypted $F/notes/plan.txt
 		run rm $M/pins/*
 		reload
-		wait There are no files yet.
+		wait heading All folders have been removed.
 		click button Set all folders back
 		$choose
 		wait heading Coming back (2)
 		click button Set back to
 		wait link photos
 		click button Undo
-		wait There are no files yet.
+		wait heading All folders have been removed.
 		click button Set all folders back
 		$choose
 		click button Set back to

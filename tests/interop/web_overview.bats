@@ -126,6 +126,7 @@ second() {
 		wait Your files are safe
 		run kill $(pid_of "$(mnt 1)")
 		wait pinfs does not answer.
+		check document.title.startsWith('⚠ The state of your files is unknown')
 		gone safe
 		gone up to date
 	EOF

@@ -26,7 +26,7 @@ test('http/backup', executable('test_backup', 'test_backup.c',
   dependencies: [http_dep, unit]), suite: 'unit', protocol: 'tap', env: test_env)
 node = find_program('node', required: false)
 if node.found()
-  foreach name : ['advice', 'choices', 'rewind_times', 'space', 'verdict']
+  foreach name : ['advice', 'choices', 'health', 'rewind_times', 'space', 'verdict']
     test('http/' + name, node, args: [files(name + '.mjs'), meson.project_source_root()], suite: one_thread)
   endforeach
   all_problems = executable('all_problems', 'all_problems.c', dependencies: types_dep)

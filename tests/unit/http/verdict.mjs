@@ -2,17 +2,18 @@
 import assert from 'node:assert';
 import { load } from './modules.mjs';
 
-const { problemsOf, verdict } = await load('verdict.js');
+const { verdict } = await load('verdict.js');
 const ALONE = 'not_connected';
 
 /** Returns the kind and the sentence for a cluster of nas, which shows the page, and laptop. */
-function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}, pins = {} }) {
+function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}, pins = {}, current = true, health = {} }) {
 	const complete = { answered: true, lacking: { count: 0 } };
 	const peers = [{ id: 'a', name: 'nas', self: true, up: true, error: '' }, { id: 'b', name: 'laptop', up: true, since: '2026-03-01T18:02:11Z', error: '', ...laptop }];
 	const all = { pin_error: 0, too_few: 0, ...pins };
 	const machines = { a: complete, b: report && { ...complete, ...report } };
 	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, given_up: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
-	const { kind, text } = verdict(problemsOf({ reports: kinds.map((name) => ({ kind: name, facts: { cid: 'a' } })) }, peers, all), peers, counts, all);
+	const state = { current, reports: kinds.map((name) => ({ kind: name, facts: { cid: 'a' } })) };
+	const { kind, text } = verdict({ state, peers, tally: counts, pins: all, failures: {}, ...health });
 
 	return `${kind}: ${text}`;
 }
@@ -40,5 +41,13 @@ for (const [facts, expected] of [
 	[{ pins: { pin_error: 2 }, kinds: ['files_missing'] }, 'bad: 2 problems need your attention.'],
 	[{ pins: { pin_error: 1 }, kinds: ['files_awaited'] }, 'wait: Some files have not arrived yet.'],
 	[{ kinds: ['earlier_files_missing'] }, 'calm: Your files are safe, and every machine is up to date.'],
+	[{ current: false }, 'calm: This machine is getting the latest changes from the others …'],
+	[{ health: { state: undefined } }, 'calm: Checking your files …'],
+	[{ health: { peers: undefined } }, 'calm: Checking your files …'],
+	[{ health: { state: undefined, failures: { state: 'Out of memory.' } } }, 'bad: The state of your files is unknown, because pinfs does not report it.'],
+	[{ health: { pins: undefined } }, 'calm: Counting the copies on all machines …'],
+	[{ health: { tally: undefined, failures: { tally: 'Out of memory.' } } }, 'wait: The copies cannot be counted. Out of memory.'],
+	[{ health: { tally: undefined, isUncounted: true } }, 'calm: No problem is reported. Open the overview to count the copies.'],
+	[{ health: { tally: undefined, isUncounted: true }, kinds: ['folders_vanished'] }, 'bad: 1 problem needs your attention.'],
 ])
 	assert.equal(judge(facts), expected);
