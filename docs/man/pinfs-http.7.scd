@@ -448,6 +448,10 @@ offers "Free up space" while the local history has the former copy.
   has arrived, and closing the page ends an upload. But if unstored changes take
   over a third of the free space, a large file is the hidden _.upload-ID_ until
   it is complete, and _health/problems_ names it after a crash.
+- *A name that exists* makes an upload ask. "Keep both" gives the new file a
+  number, as in _image (2).jpg_. Only "Replace" overwrites a file. If one upload
+  has several files of one name, or another client takes the name meanwhile, the
+  later file gets a number without a question.
 - *Moving and copying* never replace anything. A copy takes no space until it is
   changed. The history stays with the former place, and a new name directly in
   _files/_ usually gets the default number of copies, so check that after

@@ -27,6 +27,20 @@ export function lastName(path) {
 	return path.slice(path.lastIndexOf('/') + 1);
 }
 
+/** "a (2).txt" for "a.txt", or the next such name that is not @taken. It is taken afterwards. */
+export function freeName(name, isFolder, taken) {
+	const dot = !isFolder && name.lastIndexOf('.') > 0 ? name.lastIndexOf('.') : name.length;
+
+	for (let n = 2; ; n++) {
+		const fresh = `${name.slice(0, dot)} (${n})${name.slice(dot)}`;
+
+		if (!taken.has(fresh)) {
+			taken.add(fresh);
+			return fresh;
+		}
+	}
+}
+
 /** The time in the name of a version, in the form that Date reads. */
 export function timeOfName(name) {
 	return name.replace(/T(\d\d)-(\d\d)-([\d.]+)Z.*/s, 'T$1:$2:$3Z');

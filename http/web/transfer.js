@@ -2,7 +2,7 @@
 import { changeEach, described, inTurn, newFolder, post } from './edits.js';
 import { batches, entriesOf, NAMES_MAX } from './listing.js';
 import { button, element, fail, icon, openDialog, update } from './page.js';
-import { join, route, shown, titleOf, versionOf } from './paths.js';
+import { freeName, join, route, shown, titleOf, versionOf } from './paths.js';
 import { json } from './peer.js';
 import { count, number } from './words.js';
 
@@ -18,20 +18,6 @@ const kinds = {
 			(names) => names.length),
 	},
 };
-
-/** "a (2).txt" for "a.txt", or the next such name that is not @taken. It is taken afterwards. */
-function freeName(name, isFolder, taken) {
-	const dot = !isFolder && name.lastIndexOf('.') > 0 ? name.lastIndexOf('.') : name.length;
-
-	for (let n = 2; ; n++) {
-		const fresh = `${name.slice(0, dot)} (${n})${name.slice(dot)}`;
-
-		if (!taken.has(fresh)) {
-			taken.add(fresh);
-			return fresh;
-		}
-	}
-}
 
 /** Moves or copies @names from the folder @place to the folder @to, and then calls @done. */
 async function send(verb, place, names, to, done) {

@@ -1,12 +1,15 @@
 // Uploads into a folder of files/: the question about existing files, the progress, and the files that have failed.
+// Only a file for which the user has chosen "Replace" replaces one. Any other file whose name is taken gets a number.
 import { entriesOf, filesChanged } from './listing.js';
 import { button, element, openDialog, say, update } from './page.js';
-import { escaped, join, lastName, parentOf, route, shown, titleOf } from './paths.js';
-import { forEach, request, sendWithProgress } from './peer.js';
+import { escaped, freeName, join, lastName, parentOf, route, shown, titleOf } from './paths.js';
+import { forEach, json, request, sendWithProgress } from './peer.js';
 import { count, listed, number, size } from './words.js';
 
 const AT_ONCE = 3; // browsers have six connections to the peer
 const NAMED_MAX = 100;
+const NOT_FOUND = 404;
+const CONFLICT = 409;
 
 let queue = Promise.resolve(); // one upload follows the other
 
@@ -35,34 +38,92 @@ async function findExisting(folder, items) {
 	return types;
 }
 
-/** Returns "replace" or "skip", or "" if the user closes the dialog. */
-function askToReplace(folder, existing, hasOthers) {
-	const isOne = existing.length === 1;
+/** Returns "keep", "replace" or "skip", or "" if the user closes the dialog. */
+function askAboutExisting(folder, existing, hasOthers) {
+	const paths = [...new Set(existing.map(({ path }) => path))];
+	const isOne = paths.length === 1;
 
 	return new Promise((done) => {
 		const choice = (text, kind, answer) => button(text, kind, () => box.close(answer));
-		const box = openDialog(`Replace ${isOne ? titleOf(existing[0].path) : count(existing.length, 'file')}?`, [
-			element('p', {}, `${isOne ? 'This file exists' : 'These files exist'} already in ${titleOf(folder)}. The history keeps what was stored before.`),
-			nameList(existing.map(({ path }) => shown(path))),
-			element('div', { class: 'row' }, choice('Replace', 'primary', 'replace'), hasOthers && choice('Upload only the others', '', 'skip'), choice('Cancel', 'quiet', '')),
+		const keep = choice('Keep both', 'primary', 'keep');
+		const box = openDialog(isOne ? `${titleOf(paths[0])} exists already` : `${count(paths.length, 'file')} exist already`, [
+			element('p', {}, `If you keep both, ${isOne ? 'the' : 'each'} new file in ${titleOf(folder)} gets a number in its name. `,
+				'If you replace a file, the history keeps what was stored before.'),
+			(!isOne || parentOf(paths[0])) && nameList(paths.map(shown)),
+			element('div', { class: 'row' }, keep, choice('Replace', '', 'replace'), hasOthers && choice('Upload only the others', '', 'skip'), choice('Cancel', 'quiet', '')),
 		], () => done(box.returnValue));
+
+		keep.focus();
 	});
 }
 
 /** Uploads pairs of a relative path and a file into @folder. A pair without a file is an empty folder. */
 export async function upload(folder, files) {
-	const all = files.map(([path, file]) => ({ path: escaped(path), file }));
+	const paths = new Set();
+	const all = files.map(([typed, file]) => {
+		const path = escaped(typed);
+		const isRepeated = paths.has(path); // Phones give several photos one name.
+
+		paths.add(path);
+		return { path, file, needsNumber: isRepeated };
+	});
 
 	if (all.length === 0)
 		return;
 	const types = await findExisting(folder, all);
-	const isReplaced = ({ path, file }) => file && types.has(path) && types.get(path) !== 'folder';
-	const others = all.filter((item) => !isReplaced(item) && (item.file || types.get(item.path) !== 'folder'));
-	const existing = all.filter(isReplaced).map((item) => ({ ...item, replace: true }));
-	const answer = existing.length > 0 ? await askToReplace(folder, existing, others.length > 0) : 'skip';
+	const exists = ({ path, file }) => file && types.has(path) && types.get(path) !== 'folder';
+	const others = all.filter((item) => !exists(item) && (item.file || types.get(item.path) !== 'folder'));
+	const existing = all.filter(exists);
+	const answer = existing.length > 0 ? await askAboutExisting(folder, existing, others.length > 0) : 'skip';
+	const decided = (item) => answer === 'replace' && !item.needsNumber ? { ...item, replace: true } : { ...item, needsNumber: true };
 
 	if (answer)
-		enqueue(folder, answer === 'replace' ? [...existing, ...others] : others);
+		enqueue(folder, answer === 'skip' ? others : [...existing.map(decided), ...others]);
+}
+
+/** Returns a function that gives a path in @folder a number, such that neither that folder nor @items have the result. */
+function numbering(folder, items) {
+	const taken = new Map(); // promises of sets of names, by the path of their folder
+
+	async function namesIn(parent) {
+		const { names = [] } = await json('GET', route('list', join(folder, parent))).catch((error) => {
+			if (error.status !== NOT_FOUND)
+				throw error;
+			return {};
+		});
+		const prefix = parent && `${parent}/`;
+
+		return new Set([...names, ...items.filter(({ path }) => path.startsWith(prefix)).map(({ path }) => path.slice(prefix.length).split('/')[0])]);
+	}
+
+	return async (path) => {
+		const parent = parentOf(path);
+
+		if (!taken.has(parent))
+			taken.set(parent, namesIn(parent));
+		return join(parent, freeName(lastName(path), false, await taken.get(parent)));
+	};
+}
+
+/**
+ * Sends @item, and returns the path that it has got. The peer refuses a name that another client has taken meanwhile, even
+ * during the transfer. The file is then sent again with the next number.
+ */
+async function sendBeside(folder, item, numbered, signal, progress) {
+	for (let path = item.file && item.needsNumber ? await numbered(item.path) : item.path; ; path = await numbered(item.path)) {
+		signal.throwIfAborted();
+		try {
+			await send(folder, { ...item, path }, signal, progress);
+			return path;
+		} catch (error) {
+			if (error.status !== CONFLICT || item.replace || !item.file)
+				throw error;
+			const [obstacle] = await entriesOf(join(folder, parentOf(path)), [lastName(path)]).catch(() => []);
+
+			if (!obstacle || (obstacle.type === 'folder' && path === item.path))
+				throw error;
+		}
+	}
 }
 
 function send(folder, { path, file, replace }, signal, progress) {
@@ -83,7 +144,9 @@ function enqueue(folder, items) {
 			cancel.abort();
 			node.remove();
 		}, { 'aria-label': 'Cancel the upload' }));
+	const numbered = numbering(folder, items);
 	const failures = [];
+	const newNames = [];
 	let bytes = 0;
 	let finished = 0;
 
@@ -99,10 +162,13 @@ function enqueue(folder, items) {
 		if (cancel.signal.aborted)
 			return;
 		try {
-			await send(folder, item, cancel.signal, (loaded) => {
+			const path = await sendBeside(folder, item, numbered, cancel.signal, (loaded) => {
 				advance(loaded - sent);
 				sent = loaded;
 			});
+
+			if (path !== item.path)
+				newNames.push(shown(lastName(path)));
 			finished++;
 		} catch (error) {
 			if (!cancel.signal.aborted)
@@ -128,7 +194,8 @@ function enqueue(folder, items) {
 		if (cancel.signal.aborted)
 			say(`The upload was cancelled. ${finished === 0 ? 'No file was complete.' : `${number(finished)} of ${count(items.length, 'file')} had arrived.`}`);
 		else if (failures.length === 0)
-			say(`Uploaded ${names} to ${titleOf(folder)}.`);
+			say(`Uploaded ${names} to ${titleOf(folder)}.${newNames.length === 0 ? ''
+				: ` The new ${newNames.length > 1 ? 'names are' : 'name is'} ${listed(newNames.sort())}.`}`);
 	});
 }
 

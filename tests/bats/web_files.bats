@@ -210,13 +210,13 @@ photos() {
 		wait Uploaded letter.txt to inbox.
 		aim heading office
 		drop $D/up/old.txt $D/up/sub
-		wait dialog Replace 2 files?
+		wait dialog 2 files exist already
 		shots replace
 		click button Upload only the others
 		wait Uploaded sub to office.
 		run grep -x old $F/office/old.txt; grep -x old $F/office/sub/a.txt; test -d $F/office/sub/empty
 		drop $D/up/old.txt $D/up/sub
-		wait dialog Replace 4 files?
+		wait dialog 4 files exist already
 		click button Replace
 		wait Uploaded old.txt, sub to office.
 		click link Files
@@ -231,6 +231,42 @@ photos() {
 	[ "$(date -r "$F/office/inbox/letter.txt" +%FT%T)" = 2020-02-03T04:05:06 ]
 	sync "$F/"
 	[ "$(jq -r 'select(.metadata.replaced == null).name' "$M/state/export" | sort)" = $'letter.txt\noffice\nsub' ]
+}
+
+@test "an upload can keep both files, and overwrites neither its own files nor those of another client" {
+	store photos/image.jpg:old 'photos/image (2).jpg:older'
+	put "$D/up" a/image.jpg:a b/image.jpg:b c/image.jpg:c d/image.jpg:d a/new.jpg:a b/new.jpg:b
+	head -c 5M /dev/urandom >"$D/up/film"
+	browse <<-EOF
+		open files?path=photos
+		wait link image.jpg
+		aim heading photos
+		drop $D/up/a/image.jpg
+		focused button Keep both
+		shots keep-both
+		run echo 'during the question' >"$F/photos/image (3).jpg"
+		press Enter
+		wait Uploaded image.jpg to photos. The new name is image (4).jpg.
+		attach $D/up/a/new.jpg $D/up/b/new.jpg
+		wait The new name is new (2).jpg.
+		run grep -x old $F/photos/image.jpg
+		attach $D/up/c/image.jpg $D/up/d/image.jpg
+		click button Replace
+		wait The new name is image (5).jpg.
+		throttle 20000
+		drop $D/up/film
+		check document.querySelector('progress').value > 0
+		drop $D/up/film
+		wait This waits for another upload.
+		run echo 'during the transfer' >$F/photos/film
+		throttle -1
+		wait The new name is film (3).
+	EOF
+	cmp "$D/up/film" "$F/photos/film (2)"
+	cmp "$D/up/film" "$F/photos/film (3)"
+	rm "$F/photos/film ("[23]")"
+	wait_for 5 holds "$F/photos" image.jpg:c 'image ('{'2).jpg:older','3).jpg:during the question','4).jpg:a','5).jpg:d'} new.jpg:a 'new (2).jpg:b' \
+		'film:during the transfer'
 }
 
 @test "an upload shows its progress and can be cancelled, and each file that fails is named with its reason" {

@@ -6,7 +6,7 @@ Commands on standard input, one per line:
   press KEY...    presses keys one after the other: Tab, Shift+Tab, Enter, Escape, Space, ArrowLeft, End, or a character
   reach LINE      presses Tab until the element whose line contains this text has the focus
   type TEXT       types a text
-  attach FILE     chooses a file, or a folder in the second field for files
+  attach FILE...  chooses files, or a folder in the second field for files
   drop FILE...    drops files and folders on the page
   drag FILE...    drags them over the page, without dropping them
   aim LINE        lets the next drags and drops go to the first element whose line contains this text
@@ -360,11 +360,11 @@ class Browser:
         self.ask('Emulation.clearDeviceMetricsOverride')
         self.ask('Page.captureScreenshot') # waits for the layout in the former size
 
-    def attach(self, path):
-        field = f'document.querySelectorAll("[type=file]")[{int(os.path.isdir(path))}]'
+    def attach(self, paths):
+        field = f'document.querySelectorAll("[type=file]")[{int(os.path.isdir(paths))}]'
         self.until(lambda: self.evaluate(f'!!{field}'), 'a field for files')
         number = self.ask('Runtime.evaluate', expression=field)['result']['objectId']
-        self.ask('DOM.setFileInputFiles', files=[path], objectId=number)
+        self.ask('DOM.setFileInputFiles', files=paths.split(), objectId=number)
 
     def aim(self, text):
         self.target = self.until(lambda: (node := self.find(text)) and self.middle(node), text)
