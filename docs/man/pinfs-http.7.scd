@@ -402,8 +402,12 @@ undone state of a folder becomes an earlier version.
 
 ## Statuses of files
 
-stored
-	One machine, perhaps only this one, has all changes that were made here.
+The column "Kept" names the machines that keep a folder. It says no more if the
+folder is stored, and no copy is lacking. Otherwise it adds one of these:
+
+1 of 2 copies
+	A machine that is online does not have the present version yet. The words
+	are red if the folder has fewer copies than its minimum.
 
 being stored
 	This machine has changes that are not in a version yet.
@@ -428,7 +432,7 @@ not here yet
 	The content has not arrived from another machine.
 
 kept elsewhere
-	Other machines keep it. While they are offline, "Copies" says "? of 2".
+	Only other machines keep it, and none of them supplies it at the moment.
 
 missing
 	The content is damaged or lost. The overview says what brings it back.
@@ -438,11 +442,12 @@ lacks files, incomplete
 
 ## Working with files
 
-The switch under "Kept" writes *yes* or *no* to _status/keep_. The page asks
-before only one machine would keep the folder. "For now" beside the switch means
-that a number of copies can move the folder away. These words open a dialog that
-can always keep it here, or forget the choice. After a handover, the dialog
-offers "Free up space" while the local history has the former copy.
+"Keep on this machine" and "Do not keep on this machine" in the menu of a row
+write *yes* or *no* to _status/keep_. The page asks before only one machine
+would keep the folder. "For now" under "Kept" means that a number of copies can
+move the folder away. The words in that column open a dialog that can always
+keep it here, or forget the choice. After a handover of at least 1 MB, the
+dialog offers "Free up space" while the local history has the former copy.
 
 - *Uploads* keep their modification times. A file appears only when all of it
   has arrived, and closing the page ends an upload. But if unstored changes take
@@ -461,10 +466,11 @@ offers "Free up space" while the local history has the former copy.
   under "Deleted". A renamed or moved file counts as deleted there. Changes that
   could not be stored cannot be brought back. The page asks first if storing has
   failed, or for over 100 items.
-- *Search* and the filter find the names that contain all words, in any order,
-  and with any case and accents. A search stops after 200 results or 10 seconds.
-  A folder with more than 1000 items is always sorted by name. With more than
-  200, the search of the browser finds only the rows in view.
+- *Search* filters the open folder while you type, and Enter searches its
+  subfolders too. It finds the names that contain all words, in any order, and
+  with any case and accents. In subfolders, it stops after 200 results or 10
+  seconds. A folder with more than 1000 items is always sorted by name. With
+  more than 200, the search of the browser finds only the rows in view.
 - *Small previews* are the thumbnails that cameras embed in JPEG files. The page
   loads at most a twentieth of a file for that, or shows an icon.
 - *Names* show a line break as ↵. Other control characters, marks that change
@@ -476,8 +482,9 @@ offers "Free up space" while the local history has the former copy.
 
 ## Set all folders back
 
-Use the page of a machine that keeps the folders. The dialog lists which folders
-and files have changed at each time, and on which machine.
+This button is in "Backup". Use the page of a machine that keeps the folders.
+The dialog lists which folders and files have changed at each time, and on which
+machine.
 
 - A time says when the change was complete on this machine. Changes of different
   folders that follow each other within half a second share an entry.
@@ -502,7 +509,8 @@ of each holder keeps it for a week by default, or until you free the space.
 "Space" counts by itself if files or pins have changed, but with over 10000 pins
 it waits for "Count now" or "Count again". Leaving the view stops a count. The
 button "Free" of a folder does what _ipfs/free_ does, and "Delete unused
-content" what _ipfs/gc_ does.
+content" what _ipfs/gc_ does. Neither is offered if it would free less than
+1 MB. So earlier versions whose content several names share need _ipfs/free_.
 
 ## Backup
 
@@ -511,18 +519,18 @@ the order of _archive/daily_. It neither shows nor sets the path of an archive,
 and starts no save or restore of one. You can eject a disk a second after the
 page has last read it.
 
-"Find a file" shows each state that each file of a folder has in any snapshot,
-with the last snapshot that has it. Files with the same name, size and time
-count as one state. It takes the first 100 matching names from each snapshot, so
-use the filter in a larger folder. The filter finds names in the open folder
-only. To put a file back, download it, and upload it in "Files". A whole folder
-needs a terminal. An incomplete snapshot is marked, and a download that meets
-damaged or missing bytes fails.
+"Browse all snapshots" shows each state that each file of a folder has in any
+snapshot, with the last snapshot that has it. Files with the same name, size and
+time count as one state. It takes the first 100 matching names from each
+snapshot, so use the filter in a larger folder. The filter finds names in the
+open folder only. To put a file back, download it, and upload it in "Files". A
+whole folder needs a terminal. An incomplete snapshot is marked, and a download
+that meets damaged or missing bytes fails.
 
-"Saved pin lists" are the dumps in _backups/_. If a restore would also change or
-remove pins, the page first offers to add only the missing ones. That is the
-import method *add*, which *method=add* selects for *POST /web/restore*. The
-page does not restore a dump without pins.
+"Saved pin lists", at the end of the view, unfolds the dumps in _backups/_. If a
+restore would also change or remove pins, the page first offers to add only the
+missing ones. That is the import method *add*, which *method=add* selects for
+*POST /web/restore*. The page does not restore a dump without pins.
 
 # PINNING SERVICE API
 

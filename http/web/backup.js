@@ -1,7 +1,10 @@
-// The page "Backup": the last save to an archive, and the daily archives. It also downloads, checks and restores lists of
-// pins: those that the peer has made, and files.
+// The page "Backup": the last save to an archive, and the daily archives. It also sets all folders back, and downloads,
+// checks and restores lists of pins: those that the peer has made, and files.
+import { health, watchHealth } from './health.js';
 import { button, closeDialogs, element, filePicker, openDialog, say, showRows, table, time, update } from './page.js';
 import { ignore, json, keep } from './peer.js';
+import { openRewind } from './rewind.js';
+import { hasHistory } from './rewind_times.js';
 import { dailyState, lastBackup, lastFailure } from './saves.js';
 import { snapshotFolder } from './snapshot_folder.js';
 import { snapshotList } from './snapshots.js';
@@ -61,7 +64,7 @@ export function show(main, query, signal) {
 		if (showFolder)
 			showFolder(wanted);
 		else
-			showBackups(main, leave.signal);
+			main.append(...[archiveSection, rewindSection, filesSection, pinLists].map((section) => section(leave.signal)));
 	}
 
 	signal.addEventListener('abort', () => leave.abort());
@@ -69,9 +72,46 @@ export function show(main, query, signal) {
 	return change;
 }
 
-function showBackups(main, signal) {
+/** The section is for a client that may set folders back, on a machine that has or had some. The peer refuses other clients. */
+function rewindSection(signal) {
+	const node = element('section', { class: 'edits', hidden: true },
+		element('div', { class: 'bar' }, element('h2', {}, 'Go back in time'), button('Set all folders back', '', () => openRewind(), { 'aria-haspopup': 'dialog' })),
+		element('p', { class: 'muted' }, 'After a mistake or an attack, all folders can return to an earlier state. That needs no backup, and you see a preview first.'));
+
+	hasHistory(signal).then((isKnown) => watchHealth(() => { node.hidden &&= !isKnown && !health.state?.files; }, signal), ignore);
+	return node;
+}
+
+function filesSection(signal) {
+	const node = element('section', { hidden: true },
+		element('div', { class: 'bar' }, element('h2', {}, 'Files'),
+			element('a', { class: 'button primary', href: 'web/files/content?path=', download: 'files.tar' }, 'Download all files')),
+		element('p', { class: 'muted' }, 'You get one tar file with the present state of all folders, without earlier versions and pins that have no name. For a regular copy, run this on one of the machines, with the slashes:'),
+		element('pre', { class: 'command' }, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
+
+	watchHealth(() => { node.hidden &&= !health.state?.files; }, signal);
+	return node;
+}
+
+/** The lists are folded away, unless a problem has sent the user here for them. */
+function pinLists(signal) {
 	const backups = table('Saved pin lists', COLUMNS);
+	const isRemedy = health.state?.reports.some(({ remedies }) => remedies.some(({ kind }) => kind === 'import'));
+	const node = element('details', { class: 'pin-lists', open: Boolean(isRemedy), toggle: () => load().catch(ignore) },
+		element('summary', {}, 'Saved pin lists'),
+		element('p', { class: 'muted' }, 'These lists say what the cluster stores, but contain no files or other content. pinfs saves one before every large change.'),
+		element('div', { class: 'row' }, button('Save the pin list now', '', async () => {
+			await json('POST', 'web/backups');
+			await load();
+			say('The pin list was saved. It is kept until you delete its file.');
+		}), element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the pin list'),
+		filePicker('Restore the pin list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
+			async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))),
+		backups);
+
 	async function load() {
+		if (!node.open)
+			return;
 		showRows(backups.tBodies[0], await json('GET', 'web/backups', { signal }), ({ name }) => name, (backup) => [
 			['name', date(backup.time), element('span', { class: 'reason muted' }, time(backup.time))],
 			['pins', backup.pins === null ? '' : count(backup.pins, 'pin')],
@@ -81,25 +121,9 @@ function showBackups(main, signal) {
 				element('a', { class: 'button quiet', href: `web/backup?${new URLSearchParams({ name: backup.name })}`, download: backup.name }, 'Download')]],
 		]);
 	}
-	const files = element('section', { hidden: true },
-		element('div', { class: 'bar' }, element('h2', {}, 'Files'),
-			element('a', { class: 'button primary', href: 'web/files/content?path=', download: 'files.tar' }, 'Download all files')),
-		element('p', { class: 'muted' }, 'You get one tar file with the present state of all folders, without earlier versions and pins that have no name. For a regular copy, run this on one of the machines, with the slashes:'),
-		element('pre', { class: 'command' }, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
 
-	json('GET', 'web/state', { signal }).then((state) => { files.hidden = !state.files; }, ignore);
-	main.append(archiveSection(signal), files, element('div', { class: 'bar' }, element('h2', {}, 'Saved pin lists'),
-		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the pin list'),
-		button('Save the pin list now', '', async () => {
-			await json('POST', 'web/backups');
-			await load();
-			say('The pin list was saved. It is kept until you delete its file.');
-		})),
-	element('p', { class: 'muted' }, 'These lists say what the cluster stores, but contain no files or other content. pinfs saves one before every large change.'),
-	backups,
-	element('div', { class: 'row' }, filePicker('Restore the pin list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
-		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));
 	keep(load, signal, 10000);
+	return node;
 }
 
 /** The content of a file that gzip has compressed; others stay as they are. */

@@ -1,4 +1,4 @@
-// Which machines keep a name directly in files/, and the switch with which this machine chooses that for itself.
+// Which machines keep a name directly in files/, and how this machine chooses that for itself.
 // pinfs-http(7) describes `keep`, the attribute of an entry that these functions read.
 import { post, undoButton } from './edits.js';
 import { entriesOf } from './listing.js';
@@ -6,7 +6,7 @@ import { ask, button, element, openDialog, say, update } from './page.js';
 import { shown } from './paths.js';
 import { json } from './peer.js';
 import { showSpace } from './problems.js';
-import { listed, nameOf } from './words.js';
+import { FREED_MIN, listed, nameOf } from './words.js';
 
 const NO_ROOM = 507;
 const PROMISES = {
@@ -20,7 +20,7 @@ export function holderNames({ here, others }) {
 	return [...here ? ['this machine'] : [], ...others.map((peer) => peer.up ? nameOf(peer) : `${nameOf(peer)} (offline)`).sort()];
 }
 
-/** The words beside the switch say where @entry is kept. "For now" warns that its number of copies can move it away. */
+/** Says where @entry is kept. "For now" warns that its number of copies can move it away. */
 export function summary({ keep: { here, choice, others }, replication: [min] = [] }) {
 	const names = listed(holderNames({ others }));
 	const canMove = choice !== 'yes' && min > 0;
@@ -59,7 +59,7 @@ export function question({ keep: { name, others, spare }, replication: [min] }) 
 async function send({ name, others, spare }, choice) {
 	await post('choice', name, { choice }).catch((error) => {
 		throw error.status !== NO_ROOM || choice === 'yes' || others.length + spare > 0 ? error
-			: new Error(`${shown(name)} stays here, because no other machine would keep it. First switch it on at another machine, or add one.`);
+			: new Error(`${shown(name)} stays here, because no other machine would keep it. First choose to keep it on another machine, or add one.`);
 	});
 }
 
@@ -68,10 +68,14 @@ async function choose(keep, choice, remark) {
 	say([PROMISES[choice](shown(keep.name)), remark].filter(Boolean).join(' '), undoButton(() => send(keep, keep.choice)));
 }
 
+function isWorthFreeing({ size = Infinity }) {
+	return size >= FREED_MIN;
+}
+
 /** Reads the entry again, because another machine may have given the folder up since it was shown. */
-async function switchOff(shownEntry, choice) {
+async function stopKeeping(shownEntry, choice) {
 	const entry = (await entriesOf('', [shownEntry.name])).find(({ keep }) => keep) ?? shownEntry;
-	const giveUp = () => choose(entry.keep, choice, shortage(entry) || 'When the other machines have it, click the words beside its switch to free up the space.');
+	const giveUp = () => choose(entry.keep, choice, shortage(entry) || (isWorthFreeing(entry) && 'When the other machines have it, click their names in its row to free up the space.'));
 
 	if (question(entry))
 		ask('Leave only one copy?', question(entry), 'Do not keep it here', giveUp);
@@ -90,8 +94,9 @@ function explanation({ here, choice, waits }) {
 }
 
 /** Whether a former copy still takes space, and whether this user can delete it. Without an answer, the dialog offers nothing. */
-async function formerCopy({ name, here, waits }) {
-	const garbage = here || waits ? null : await json('GET', 'web/files/garbage').catch(() => null);
+async function formerCopy(entry) {
+	const { name, here, waits } = entry.keep;
+	const garbage = here || waits || !isWorthFreeing(entry) ? null : await json('GET', 'web/files/garbage').catch(() => null);
 	const exists = Boolean(garbage?.earlier_states.includes(name));
 
 	return { exists, canDelete: exists && garbage.ends_records };
@@ -99,7 +104,7 @@ async function formerCopy({ name, here, waits }) {
 
 async function openHolders(entry) {
 	const { keep } = entry;
-	const former = await formerCopy(keep);
+	const former = await formerCopy(entry);
 	const closing = (text, kind, action) => button(text, kind, () => {
 		box.close();
 		return action();
@@ -112,23 +117,26 @@ async function openHolders(entry) {
 		element('div', { class: 'row edits' }, former.canDelete && closing('Free up space', '', showSpace),
 			keep.choice !== 'yes' && closing('Always keep here', keep.here ? 'primary' : '', () => choose(keep, 'yes')),
 			keep.choice !== 'auto' && closing('Forget the choice of this machine', '',
-				() => keep.here && !keep.by_default ? switchOff(entry, 'auto') : choose(keep, 'auto')))]);
+				() => keep.here && !keep.by_default ? stopKeeping(entry, 'auto') : choose(keep, 'auto')))]);
 }
 
-/** Returns the function that shows the switch and the holders of an entry in @cell. The buttons stay, so that they keep the focus. */
-export function holderControls(cell, name) {
-	let entry;
-	const toggle = button('', 'switch edits', () => entry.keep.here ? switchOff(entry, 'no') : choose(entry.keep, 'yes'),
-		{ role: 'switch', 'aria-label': `Keep ${shown(name)} on this machine`, title: 'Keep on this machine', hidden: true });
-	const holders = button('', 'link', () => openHolders(entry), { 'aria-haspopup': 'dialog', hidden: true });
+/** The item of a row's menu that chooses whether this machine keeps @entry. */
+export function keepAction(entry) {
+	return entry.keep.here ? { text: 'Do not keep on this machine', run: () => stopKeeping(entry, 'no') }
+		: { text: 'Keep on this machine', run: () => choose(entry.keep, 'yes') };
+}
 
-	cell.append(toggle, holders);
-	return (fresh) => {
+/** Returns the `node` that names the holders of an entry, and `show`, which takes that entry. The node stays, and keeps the focus. */
+export function holdersButton() {
+	let entry;
+	const node = button('', 'link', () => openHolders(entry), { 'aria-haspopup': 'dialog', hidden: true });
+
+	function show(fresh) {
 		entry = fresh;
-		toggle.hidden = holders.hidden = !entry.keep; // A new name has no holders until it is stored.
-		if (!entry.keep)
-			return;
-		toggle.setAttribute('aria-checked', entry.keep.here);
-		update(holders, summary(entry));
-	};
+		node.hidden = !entry.keep; // A new name has no holders until it is stored.
+		if (entry.keep)
+			update(node, summary(entry));
+	}
+
+	return { node, show };
 }

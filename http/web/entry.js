@@ -1,6 +1,6 @@
 // One file or folder in the view "Files": its row, and what can be done with it.
 import { errorText } from './advice.js';
-import { holderControls, isElsewhere, isOutOfReach } from './choices.js';
+import { holdersButton, isElsewhere, isOutOfReach, keepAction } from './choices.js';
 import { openCopies } from './copies.js';
 import { removeAll, rename, restoreAll } from './edits.js';
 import { openHistory } from './history.js';
@@ -29,19 +29,18 @@ function lackOf(entry) {
 	return unavailable ? ['wait', 'not here yet'] : undefined;
 }
 
-/** Whether a name directly in files/ is stored in the cluster. */
-export function storingState(entry) {
-	const { unstored, storing, keep } = entry;
-	const [kind, text] = STORING[storing] ?? lackOf(entry) ?? (keep?.waits ? UNFULFILLED[keep.choice] : ['good', 'stored']);
+/** What is unfinished or wrong with a name directly in files/, or null if it is stored, and lacks no copy. */
+export function trouble(entry) {
+	const { unstored, storing, keep, copies: [present, wanted] = [], too_few: isTooFew } = entry;
+	const [kind, text] = STORING[storing] ?? lackOf(entry) ?? (keep?.waits && UNFULFILLED[keep.choice] || []);
 
-	return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
-}
+	if (text)
+		return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
+	const online = keep ? keep.here + keep.others.filter(({ up }) => up).length : 0; // A machine that is offline is named as such.
 
-/** "2 of 3" for a name directly in files/. @suffix follows the numbers. */
-export function copiesOf(entry, suffix = '') {
-	if (isOutOfReach(entry) && entry.copies?.[0] === 0)
-		return element('span', { title: 'The machines that keep it are offline, so their copies cannot be counted.' }, `? of ${entry.copies[1]}`, suffix);
-	return entry.copies && copies(entry) ? element('span', { class: entry.too_few && !entry.unstored ? 'bad' : null }, copies(entry), suffix) : '';
+	if (wanted > 0 && (isTooFew || present < Math.min(online, wanted)))
+		return element('span', { class: `state ${isTooFew ? 'bad' : 'wait'}` }, `${copies(entry)} ${wanted === 1 ? 'copy' : 'copies'}`);
+	return null;
 }
 
 function noteOf(name, entry, isTop) {
@@ -81,6 +80,7 @@ function actionsOf(place, name, entry) {
 		canChange && { text: 'Rename', run: () => rename(path, entry, place.reveal) },
 		canChange && { text: 'Move to …', run: () => transfer('Move', place, [name]) },
 		entry.readable && !isReadOnly() && { text: 'Copy to …', run: () => transfer('Copy', place, [name]) },
+		entry.keep && !isReadOnly() && keepAction(entry),
 		canChange && !place.path && entry.name && { text: 'Number of copies', run: () => openCopies(entry) },
 		canChange && { text: 'Delete', kind: 'bad', run: () => removeAll(place.path, [name], place.isUnstored([name])) },
 	].filter(Boolean);
@@ -97,11 +97,14 @@ export function entryRow(place, name) {
 	const note = element('span', { class: 'note' });
 	const more = button(icon('more'), 'quiet', () => openMenu(more, text, actionsOf(place, name, place.listing.entry(name) || {})),
 		{ 'aria-label': `Actions for ${text}`, 'aria-haspopup': 'menu', title: 'Actions' });
-	const cells = Object.fromEntries(['size', ...isTop ? ['holders', 'copies', 'status'] : [], 'time'].map((key) => [key, element('td', { class: key })]));
+	const cells = Object.fromEntries(['size', ...isTop ? ['holders'] : [], 'time'].map((key) => [key, element('td', { class: key })]));
 	const node = element('tr', { 'data-name': name }, element('td', { class: 'check' }, element('label', {}, check)),
 		element('th', { class: 'name', scope: 'row' }, picture, link, note), Object.values(cells), element('td', { class: 'more' }, more));
-	const showHolders = isTop && holderControls(cells.holders, name);
+	const holders = isTop && holdersButton();
+	const status = element('span');
 	let drawn; // the attributes, as JSON
+
+	cells.holders?.append(holders.node, status);
 
 	/** The link and the buttons are never replaced, so that they keep the focus. */
 	function refresh() {
@@ -122,9 +125,8 @@ export function entryRow(place, name) {
 		update(cells.size, entry.size === undefined || entry.unavailable ? '' : size(entry.size));
 		update(cells.time, time(entry.changed ?? entry.time), entry.machine && element('span', { class: 'muted' }, ` by ${entry.machine}`));
 		if (isTop) {
-			showHolders(entry);
-			update(cells.copies, copiesOf(entry));
-			update(cells.status, storingState(entry));
+			holders.show(entry);
+			update(status, trouble(entry));
 		}
 	}
 

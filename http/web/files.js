@@ -2,7 +2,7 @@
 // the open picture, and the time of an earlier state.
 import { receiveDrops } from './drops.js';
 import { entryRow } from './entry.js';
-import { openSearch } from './find.js';
+import { searchResults } from './find.js';
 import { watchHealth } from './health.js';
 import { removedNames } from './history.js';
 import { entriesOf, FILES_CHANGED, followFolder, storingFailure } from './listing.js';
@@ -58,15 +58,17 @@ function showFolder(main, path, firstView, from, signal) {
 		addressOf: (other) => folderAddress(other, { sort: place.view.sort, time: versionOf(other) && place.view.time }),
 		pictureAddress: (picture) => folderAddress(path, { ...place.view, path, picture }),
 		select: (...what) => marked.select(...what),
-		search: () => place.view.filter ? go({ search: place.view.filter }) : showSearch(),
+		search: searchBelow,
 		isWritable: () => place.listing.folder?.type === 'folder' && place.listing.folder.writable,
 		isUnstored: (names) => (path ? [place.top] : names.map(place.listing.entry)).some(storingFailure),
 		reveal: (name) => { revealed = name; }, // gives the focus to this name as soon as it is listed
 	};
-	const search = element('input', { type: 'search', autocomplete: 'off', spellcheck: 'false', placeholder: 'Filter by name', input: () => go({ filter: search.value }) });
-	const head = folderHead(place, search, signal);
+	const field = element('input', { type: 'search', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', enterkeyhint: 'search',
+		placeholder: 'Search by name', input: () => go({ filter: field.value, search: '' }) });
+	const head = folderHead(place, field, signal);
+	const results = searchResults(place, field, signal);
 	const marked = selection(place, signal, refresh);
-	const heads = Object.entries({ name: 'Name', size: 'Size', ...!path && { holders: 'Kept', copies: 'Copies', status: 'Status' }, time: 'Changed' }).map(([key, text]) =>
+	const heads = Object.entries({ name: 'Name', size: 'Size', ...!path && { holders: 'Kept' }, time: 'Changed' }).map(([key, text]) =>
 		element('th', { scope: 'col', class: key }, sortable.includes(key) ? element('button', { type: 'button', click: () => sort(key) }, text) : text));
 	const body = element('tbody');
 	const partial = element('p', { class: 'warning', hidden: true }, 'Some names of this folder are missing. The overview says what brings them back.');
@@ -78,7 +80,7 @@ function showFolder(main, path, firstView, from, signal) {
 	let scrollPosition = history.state?.scroll ?? 0; // until the rows are there
 	let revealed = from && parentOf(from) === path ? lastName(from) : null;
 	let preview;
-	let searchBox;
+	let searched = ''; // the text whose results are shown in place of the rows
 	let isHistoryAsked = false;
 
 	function order() {
@@ -114,9 +116,9 @@ function showFolder(main, path, firstView, from, signal) {
 
 		if (!path)
 			learnHistory();
-		place.names = listing.arranged(order(), place.view.filter ?? '');
+		place.names = searched ? [] : listing.arranged(order(), place.view.filter ?? '');
 		list.hidden = place.names.length === 0;
-		empty.hidden = !list.hidden;
+		empty.hidden = !list.hidden || Boolean(searched);
 		partial.hidden = !listing.folder?.partial;
 		list.classList.toggle('fixed', version ? isReadOnly() : !place.isWritable());
 		for (const node of heads) {
@@ -125,7 +127,7 @@ function showFolder(main, path, firstView, from, signal) {
 		}
 		head.refresh();
 		marked.refresh();
-		update(empty, list.hidden && (isFile ? fileState(path, listing.folder) : emptyState(place)));
+		update(empty, !empty.hidden && (isFile ? fileState(path, listing.folder) : emptyState(place)));
 		rows.show(place.names);
 		preview?.show(place.view.picture);
 		if (listing.folder && scrollPosition !== null) {
@@ -139,19 +141,19 @@ function showFolder(main, path, firstView, from, signal) {
 		}
 	}
 
-	function showSearch() {
-		searchBox ??= openSearch(place, place.view.search ?? '', (text) => go({ search: text }), () => {
-			searchBox = null;
-			if (!signal.aborted && place.view.search)
-				go({ search: '' });
-		});
+	/** Searches the subfolders too. The same text is searched again, since a search can have stopped early. */
+	function searchBelow() {
+		if (!field.value.trim())
+			return;
+		searched = '';
+		go({ search: field.value, filter: '' });
 	}
 
 	/** Shows what the address says. @isFromList: the entry before it in the browser's history is this folder. */
 	function open(view, isFromList = true) {
 		place.view = view;
-		if (search.value !== (view.filter ?? ''))
-			search.value = view.filter ?? '';
+		if (field.value !== (view.search || view.filter || ''))
+			field.value = view.search || view.filter || '';
 		if (view.picture && !preview) {
 			preview = openPreview(place, (picture) => go({ picture }), () => {
 				if (signal.aborted || !place.view.picture)
@@ -166,10 +168,10 @@ function showFolder(main, path, firstView, from, signal) {
 			preview.box.close();
 			preview = null;
 		}
-		if (view.search)
-			showSearch();
-		else
-			searchBox?.close();
+		if (searched !== (view.search ?? '')) {
+			searched = view.search ?? '';
+			results.search(searched);
+		}
 		refresh();
 	}
 
@@ -180,7 +182,7 @@ function showFolder(main, path, firstView, from, signal) {
 		open(view);
 	}
 
-	main.replaceChildren(...head.nodes, partial, list, empty, path ? '' : removedNames(signal));
+	main.replaceChildren(...head.nodes, partial, list, results.node, empty, path ? '' : removedNames(signal));
 	if (from !== undefined)
 		head.heading.focus({ preventScroll: true });
 	if (path && !version)

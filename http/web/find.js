@@ -1,11 +1,12 @@
-// The dialog that searches the names in a folder and in all folders below it.
-import { button, element, openDialog, showRows, table, update } from './page.js';
-import { contentAddress, folderAddress, join, lastName, parentOf, route, shown, titleOf, versionOf } from './paths.js';
+// The names that a search has found in a folder and in all folders below it.
+import { button, element, showRows, table, update } from './page.js';
+import { contentAddress, folderAddress, join, lastName, parentOf, route, shown, versionOf } from './paths.js';
 import { json } from './peer.js';
 import { count, number, size } from './words.js';
 
 function summary({ found, searched, skipped, stopped }, text) {
-	const result = found.length > 0 ? `Found ${count(found.length, 'item')}.` : `No name${stopped ? ' so far' : ''} contains "${text}".`;
+	const result = found.length > 0 ? `Found ${count(found.length, 'item')} in this folder and its subfolders.`
+		: `No name${stopped ? ' so far' : ''} in this folder or its subfolders contains "${text}".`;
 	const limits = {
 		results: 'The search stopped early, because there are more. Type more of the name.',
 		time: `The search stopped early, after ${number(searched)} names, because it took too long. Search in a subfolder.`,
@@ -15,26 +16,19 @@ function summary({ found, searched, skipped, stopped }, text) {
 		.filter(Boolean).join(' ');
 }
 
-/** Opens the dialog for the folder @place (see files.js), and searches for @first unless it is empty. @began: called with each text. */
-export function openSearch(place, first, began, closed) {
-	const field = element('input', { value: first, enterkeyhint: 'search', required: true, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
+/**
+ * The results for the folder @place (see files.js), until @signal ends. Returns their `node`, and `search`, which begins a
+ * search for a text, or hides the results if that is empty. @field: where the text was typed.
+ */
+export function searchResults(place, field, signal) {
 	const stop = button('Stop', '', () => {
 		running.abort();
 		finish('The search was stopped.');
 	}, { hidden: true });
 	const status = element('p', { class: 'muted', role: 'status' });
 	const list = table('Found', ['Name', 'Folder', 'Size']);
+	const node = element('div', { class: 'found', hidden: true }, element('div', { class: 'row' }, status, stop), list);
 	let running;
-	const box = openDialog(`Search in ${titleOf(place.path)}`, [
-		element('form', { class: 'fields', role: 'search', submit: (event) => {
-			event.preventDefault();
-			began(field.value);
-			search(field.value);
-		} }, element('label', {}, 'Part of a name', field), element('button', { class: 'primary' }, 'Search'), stop),
-		status, list], () => {
-		running?.abort();
-		closed();
-	});
 
 	function cells({ name, type, readable, size: bytes }) {
 		const path = join(place.path, name);
@@ -58,28 +52,26 @@ export function openSearch(place, first, began, closed) {
 
 	async function search(text) {
 		running?.abort();
-		running = new AbortController();
-		const { signal } = running;
+		const own = running = new AbortController();
 
+		node.hidden = !text;
+		if (!text)
+			return;
 		stop.hidden = false;
 		list.hidden = true;
 		update(status, 'Searching …');
 		try {
-			const result = await json('GET', route('search', place.path, { text }), { signal });
+			const result = await json('GET', route('search', place.path, { text }), { signal: own.signal });
 
 			list.hidden = result.found.length === 0;
 			showRows(list.tBodies[0], result.found.sort((a, b) => a.name < b.name ? -1 : 1), ({ name }) => name, cells);
 			finish(summary(result, text));
 		} catch (error) {
-			if (!signal.aborted)
+			if (!own.signal.aborted)
 				finish(`The search has failed. ${error.message}`);
 		}
 	}
 
-	box.classList.add('search');
-	list.hidden = true;
-	field.select();
-	if (first)
-		search(first);
-	return box;
+	signal.addEventListener('abort', () => running?.abort());
+	return { node, search };
 }

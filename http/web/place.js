@@ -1,16 +1,14 @@
 // What the view "Files" shows above the rows of a folder: the way to it, its buttons, and its state.
+import { summary } from './choices.js';
 import { conflictHint } from './conflicts.js';
 import { openCopies } from './copies.js';
 import { newFolder, restoreAll } from './edits.js';
-import { copiesOf, storingState } from './entry.js';
+import { trouble } from './entry.js';
 import { health } from './health.js';
 import { openDeleted, openHistory } from './history.js';
 import { NAMES_MAX, storingFailure } from './listing.js';
 import { button, element, filePicker, update } from './page.js';
 import { download, folderAddress, shown, titleOf, versionOf } from './paths.js';
-import { ignore } from './peer.js';
-import { openRewind } from './rewind.js';
-import { hasHistory } from './rewind_times.js';
 import { canShare, followSharing, SHARE, SHARE_HINT, shareFile } from './share.js';
 import { upload } from './upload.js';
 import { count, moment, number } from './words.js';
@@ -52,27 +50,14 @@ function folderTools(place, signal) {
 	const { path, listing } = place;
 	const version = versionOf(path);
 	const tool = (text, title, action) => button(text, 'quiet', action, { title });
-	const search = tool('Search', 'Search the names in this folder and in all folders below it', place.search);
 	const share = tool(SHARE, SHARE_HINT, () => shareFile(path));
-	const rewind = tool('Set all folders back', 'Choose a time, and see what would change', openRewind);
-	let hadFolders; // undefined until an empty files/ makes it necessary to ask
 
 	function refresh() {
-		const isEmpty = listing.items.size === 0;
-
-		if (!isEmpty) {
-			hadFolders = true;
-		} else if (listing.folder?.rewindable && hadFolders === undefined) {
-			hadFolders = false;
-			hasHistory(signal).then((isKnown) => { hadFolders ||= isKnown; }, ignore).then(refresh);
-		}
-		search.hidden = isEmpty;
 		share.hidden = !canShare(listing.folder);
-		rewind.hidden = !listing.folder?.rewindable || !hadFolders;
 	}
 
 	followSharing(signal, refresh);
-	return { refresh, node: element('div', { class: 'row tools' }, share, search, !path ? rewind : [
+	return { refresh, node: element('div', { class: 'row tools' }, share, path && [
 		tool('History', 'Show the earlier states of this folder, and what has changed', () => openHistory(version?.present ?? path)),
 		!version && tool('Deleted files', 'Show what was deleted in this folder and below it', () => openDeleted(path)),
 		!path.includes('/') && button('Number of copies', 'quiet edits', () => openCopies(listing.folder), { title: 'Choose how many machines keep this folder' }),
@@ -81,9 +66,9 @@ function folderTools(place, signal) {
 
 /**
  * The head of the folder @place (see files.js): its `nodes`, its `heading`, and `refresh`, which shows what is known now.
- * @search: the field of the filter.
+ * @field: where the user types a search.
  */
-export function folderHead(place, search, signal) {
+export function folderHead(place, field, signal) {
 	const { path } = place;
 	const version = versionOf(path);
 	const heading = element('h2', { tabindex: -1 }, titleOf(path));
@@ -93,11 +78,13 @@ export function folderHead(place, search, signal) {
 	const found = element('span', { role: 'status' });
 	const state = element('span', { class: 'facts-line' });
 	const tools = folderTools(place, signal);
+	const below = element('button', { class: 'link', hidden: true }, 'Search the subfolders too');
 	const form = element('form', { role: 'search', class: 'filter', submit: (event) => {
 		event.preventDefault();
+		field.focus(); // The button disappears.
 		place.search();
 	} },
-		element('label', {}, element('span', { class: 'unseen' }, 'Filter by name'), search), element('p', { class: 'muted' }, found, state));
+		element('label', {}, element('span', { class: 'unseen' }, 'Search by name'), field), element('p', { class: 'muted' }, found, below, state));
 	const line = element('div', { class: 'bar below' }, form, tools.node);
 
 	function refresh() {
@@ -112,8 +99,9 @@ export function folderHead(place, search, signal) {
 			earlier.hidden = !folder;
 			update(earlier.querySelector('button'), `Restore this ${folder?.type}`);
 		}
-		update(found, `${place.view.filter ? `${number(names.length)} of ` : ''}${count(items.size, 'item')}`);
-		update(state, top && [copiesOf(top, ' copies'), storingState(top)],
+		below.hidden = !place.view.filter?.trim() || Boolean(place.view.search);
+		update(found, !place.view.search && `${place.view.filter ? `${number(names.length)} of ` : ''}${count(items.size, 'item')}`);
+		update(state, top && [top.keep && !field.value && element('span', {}, `kept ${summary(top)}`), trouble(top)],
 			isLarge && element('span', {}, `A folder with over ${number(NAMES_MAX)} items is sorted by name.`));
 		update(failures, folder && error?.status && element('p', { class: 'warning' }, `This list may be incomplete or out of date. ${error.message}`),
 			failing.map((one) => element('p', { class: 'warning' }, `The last changes of ${shown(one.name)} are only on this machine. ${storingFailure(one)}`)));
@@ -126,7 +114,7 @@ export function folderHead(place, search, signal) {
 }
 
 /** What stands in the place of the rows if there are none. */
-export function emptyState({ path, listing: { folder, error, items }, view, search, hadFolders }) {
+export function emptyState({ path, listing: { folder, error, items }, view, hadFolders }) {
 	const line = (...content) => element('p', {}, ...content);
 	const title = (text) => element('h3', {}, text);
 
@@ -140,7 +128,7 @@ export function emptyState({ path, listing: { folder, error, items }, view, sear
 	if (!folder)
 		return [title('This folder cannot be shown.'), line(error.message)];
 	if (items.size > 0)
-		return [line(`No name in this folder contains "${view.filter}".`), element('div', { class: 'row' }, button('Search the subfolders too', '', search))];
+		return line(`No name in this folder contains "${view.filter}".`);
 	if (path)
 		return [title('This folder is empty.'), folder.writable && line('Drop files and folders here, or choose "Upload files".')];
 	if (health.state?.reports.some(({ kind }) => REMOVALS.includes(kind))) {

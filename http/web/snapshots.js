@@ -62,7 +62,7 @@ export function failureBox({ status, message }) {
 export function snapshotList(n, title, signal) {
 	const list = table(title, ['Time', 'Age', 'State']);
 	const instead = element('div', { role: 'status' });
-	const find = element('a', { class: 'button primary', href: snapshotAddress({ n }), hidden: true }, 'Find a file');
+	const browse = element('a', { class: 'button primary', href: snapshotAddress({ n }), hidden: true }, 'Browse all snapshots');
 	const more = button('', 'quiet', () => {
 		limit = Infinity;
 		draw();
@@ -74,7 +74,7 @@ export function snapshotList(n, title, signal) {
 	let isLoading = false;
 
 	function draw() {
-		list.hidden = find.hidden = all.length === 0;
+		list.hidden = browse.hidden = all.length === 0;
 		more.hidden = all.length <= limit;
 		update(more, `Show all ${count(all.length, 'snapshot')}`);
 		showRows(list.tBodies[0], all.slice(0, limit), ({ name }) => name, ({ name, title: text, at, flaw }) => [
@@ -100,5 +100,5 @@ export function snapshotList(n, title, signal) {
 		draw();
 	}
 
-	return { refresh, node: element('div', { class: 'snapshots' }, element('div', { class: 'bar' }, element('h3', {}, title), find), list, instead, more) };
+	return { refresh, node: element('div', { class: 'snapshots' }, element('div', { class: 'bar' }, element('h3', {}, title), browse), list, instead, more) };
 }

@@ -2,10 +2,10 @@
 import { askToFree } from './free.js';
 import { button, element, showRows, table, update } from './page.js';
 import { escaped, folderAddress, shown } from './paths.js';
-import { keep } from './peer.js';
+import { ignore, json, keep } from './peer.js';
 import { askToCollect } from './problems.js';
 import { needsCount, spaceCounter, waitsForClick } from './space_count.js';
-import { clock, count, number, shortId, size } from './words.js';
+import { clock, count, FREED_MIN, number, shortId, size } from './words.js';
 
 const POLL_MS = 1000;
 const ROWS_SHOWN = 20; // "Show all" adds the others.
@@ -38,6 +38,19 @@ export function show(main, query, signal) {
 		'To free earlier versions, open this page at 127.0.0.1 on the machine itself, as the user who runs pinfs.');
 	const largest = element('section', { hidden: true }, element('h2', {}, 'Largest folders and pins'), ownerOnly, list, all);
 	let limit = ROWS_SHOWN;
+	let hasFormerCopies = false;
+	let askedFor; // the time of the count for which that was asked
+
+	async function askForFormerCopies({ time_ms: counted }) {
+		if (askedFor === counted)
+			return;
+		askedFor = counted;
+		const garbage = await json('GET', 'web/files/garbage', { signal }).catch(ignore);
+
+		hasFormerCopies = !garbage || garbage.last_states.length + garbage.earlier_states.length > 0;
+		if (!signal.aborted)
+			refresh();
+	}
 
 	function refresh() {
 		const { space, running, error } = counter;
@@ -52,16 +65,17 @@ export function show(main, query, signal) {
 		counting.hidden = !running && !space.counting;
 		showProgress(progress, visited, space.counting);
 		update(disk, diskPicture(space));
-		collect.hidden = false;
+		collect.hidden = collectable(space, hasFormerCopies) < FREED_MIN;
 		largest.hidden = !space.count;
-		ownerOnly.hidden = space.can_free || !space.count?.rows.some(hasVersions);
+		ownerOnly.hidden = space.can_free || !space.count?.rows.some(isWorthFreeing);
 		if (space.count) {
+			askForFormerCopies(space.count);
 			showRows(list.tBodies[0], rowsOf(space, limit), ({ kind, name, cid }) => `${kind} ${cid ?? name}`, (row) => cells(row, counter));
 			all.hidden = space.count.rows.length <= limit;
 			update(all, `Show ${space.count.others.rows > 0 ? 'the largest' : 'all'} ${number(space.count.rows.length)}`);
 		}
-		if (!focus.isConnected)
-			main.focus({ preventScroll: true }); // The row with the focus was freed.
+		if (!focus.isConnected || (collect.hidden && collect.contains(focus)))
+			main.focus({ preventScroll: true }); // What had the focus was freed.
 	}
 
 	main.append(element('div', { class: 'bar' }, element('h2', {}, 'Space on this machine'), toggle), status, counting, failure, disk, largest, collect);
@@ -127,9 +141,17 @@ function diskPicture(space) {
 	];
 }
 
-/** Whether ipfs/free applies to @row. All content of a removed folder can be shared, and is then freed with the last name. */
-function hasVersions(row) {
-	return row.kind === 'folder' && (row.earlier > 0 || row.is_removed);
+/** Returns how many bytes a garbage collection can free at most. A count includes former copies in the earlier versions. */
+function collectable({ used, count: counted }, hasFormerCopies) {
+	if (!counted)
+		return used ?? Infinity;
+	const uncounted = counted.is_outdated ? Math.max(used - counted.present - counted.earlier - counted.rest, 0) : 0;
+
+	return counted.rest + uncounted + (hasFormerCopies ? counted.earlier : 0);
+}
+
+function isWorthFreeing({ kind, earlier }) {
+	return kind === 'folder' && earlier >= FREED_MIN;
 }
 
 /** Returns the first @limit rows of the count, and two sums. Each has the bytes of the longest bar, and whether it gets a button. */
@@ -140,18 +162,19 @@ function rowsOf({ count: { rows, shared, others }, can_free: canFree }, limit) {
 	const all = [...rows.slice(0, limit), ...sums];
 	const longest = Math.max(...all.map(({ present, earlier }) => present + earlier));
 
-	return all.map((row) => ({ ...row, longest, canFree: canFree && hasVersions(row) }));
+	return all.map((row) => ({ ...row, longest, canFree: canFree && isWorthFreeing(row) }));
 }
 
 function note(text) {
 	return element('span', { class: 'reason muted' }, text);
 }
 
-function nameCell({ kind, name, cid, rows, is_removed: isRemoved }) {
+function nameCell({ kind, name, cid, rows, earlier, is_removed: isRemoved }) {
 	if (kind === 'others')
 		return `${number(rows)} more`;
 	if (kind === 'shared')
-		return ['Shared content', note('Several folders or pins use it. It takes space until none of them does.')];
+		return ['Shared content', note('Several folders or pins use it. It takes space until none of them does.'),
+			earlier >= FREED_MIN && note('To free its earlier versions before they expire, write the name of each of those folders to ~/pinfs/ipfs/free.')];
 	if (kind === 'pin')
 		return [element('a', { href: `#pins?${new URLSearchParams({ cid })}` }, shown(escaped(name)) || shortId(cid)), note('pin')];
 	return isRemoved ? [shown(name), note('deleted or renamed')] : element('a', { href: folderAddress(name) }, shown(name));

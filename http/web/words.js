@@ -5,6 +5,9 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const NAMED_MAX = 3;
 
+/** The page offers no button that frees fewer bytes. */
+export const FREED_MIN = 1e6;
+
 /** Replaces the invisible marks that change the direction of text, with which "exe.txt" could be shown for "txt.exe". */
 export function visible(text) {
 	return text.replace(/\p{Bidi_Control}/gu, '\ufffd');

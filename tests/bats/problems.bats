@@ -167,6 +167,7 @@ overview() {
 
 @test "on the web page, an alarm offers to bring the folders back, and a collection first names what would go" {
 	make_folders "${names[@]}"
+	head -c 2MB /dev/urandom | kubo_rpc 'add?pin=false' -F file=@- >/dev/null # The page offers no collection for less.
 	vanish 3
 	overview <<-EOF
 		wait Scans 20240101

@@ -258,6 +258,8 @@ undo_latest() {
 		wait cell 0 of 1
 		reach link Backup
 		press Enter
+		reach Saved pin lists
+		press Enter
 		reach button Check and restore
 		press Enter
 		wait 3 changed
@@ -418,6 +420,9 @@ undo_latest() {
 	echo '{"name":"kept","metadata":{"owner":"web"}}' >"$M/pins/$(cid_of kept).json"
 	browse <<-EOF
 		open backup
+		wait Saved pin lists
+		gone button Save the pin list now
+		click Saved pin lists
 		click button Save the pin list now
 		wait The pin list was saved
 		wait cell 1 pin
@@ -429,6 +434,7 @@ undo_latest() {
 		click button Restore
 		wait Restored: 0 added, 1 changed, 0 removed.
 		reload
+		click Saved pin lists
 		click button Check and restore
 		wait 1 changed
 		click button Restore
@@ -448,6 +454,7 @@ undo_latest() {
 	pins newer
 	browse <<-EOF
 		open backup
+		click Saved pin lists
 		attach $BATS_TEST_TMPDIR/night.json
 		wait dialog Restore night.json?
 		wait The cluster lacks 1 pin of this list
@@ -473,6 +480,7 @@ undo_latest() {
 		wait rowheader Removed all pins
 		check ![...document.querySelectorAll('tr')].find((row) => row.textContent.includes('Removed all pins')).querySelector('button')
 		open backup
+		click Saved pin lists
 		wait cell There were no pins then, so there is nothing to restore.
 		check ![...document.querySelectorAll('tr')].some((row) => row.querySelector('.size')?.textContent === '0 B' && row.querySelector('button'))
 		attach $BATS_TEST_TMPDIR/empty.json
@@ -581,6 +589,7 @@ undo_latest() {
 		shot $shots/phone-machine.png
 		overflow
 		open backup
+		click Saved pin lists
 		wait button Save the pin list now
 		shot $shots/phone-backup.png
 		overflow

@@ -289,7 +289,7 @@ browse() {
 		wait link Dec 2, 2026, 9:30
 		check !document.documentElement.outerHTML.includes('secret place')
 		shots backup-on
-		click link Find a file
+		click link Browse all snapshots
 		click link docs
 		wait 3 items in 3 snapshots
 		click searchbox Filter by name

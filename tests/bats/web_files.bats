@@ -30,14 +30,16 @@ photos() {
 		check document.querySelector('nav a').text === 'Files'
 		wait 3 items
 		wait cell just now by alpha
-		wait cell 1 of 1
+		wait cell only here
 		wait cell 2 B
-		wait cell stored
+		gone StaticText being
+		gone 1 of 1
+		gone StaticText stored
 		shots folders
 		run exec 7>>$F/site/log; echo open >&7; tail -f /dev/null >/dev/null 2>&1 3>&- & echo \$! >$D/writer
-		wait cell being
+		wait StaticText being
 		run kill \$(cat $D/writer)
-		gone cell being
+		gone StaticText being
 		click link Overview
 		wait Your files are stored, but only on alpha.
 		gone link Pins: 3
@@ -65,7 +67,7 @@ photos() {
 		check document.title.startsWith('2026 #1? – Files')
 		click button Size
 		order link Äpfel, link file10.txt, link file9.txt, link Zebra.txt
-		click searchbox Filter
+		click searchbox Search
 		type FILE
 		wait 2 of 4 items
 		reload
@@ -188,7 +190,7 @@ photos() {
 		reload
 		wait link file50010
 		shots large
-		click searchbox Filter
+		click searchbox Search
 		type 7777
 		wait 19 of 100,001 items
 	EOF
@@ -351,7 +353,7 @@ photos() {
 	diff -r "$D/office" "$F/office"
 }
 
-@test "the filter and the search find a name by its words" {
+@test "one field finds a name by its words, in the folder and then in its subfolders" {
 	store office/{,old/}'Letter to Müller 12.txt:a' office/{'Letter 13.txt',Straße.txt}:a
 	browse <<-EOF
 		open files?path=office&filter=txt+STRASSE
@@ -359,12 +361,12 @@ photos() {
 		gone link Letter
 		open files?path=office
 		wait link Letter 13.txt
-		reach searchbox Filter
+		reach searchbox Search
 		type letter 12
 		gone link Letter 13.txt
 		wait link Letter to Müller 12.txt
 		press Enter
-		wait Found 2 items.
+		wait Found 2 items in this folder and its subfolders.
 		shots search-words
 	EOF
 }
@@ -436,24 +438,28 @@ photos() {
 	echo '{"name":"endless"}' >"$M/pins/$cid.json"
 	browse <<-EOF
 		open files?path=office
-		reach searchbox Filter
+		reach searchbox Search
 		type report
 		press Enter
-		wait Found 2 items.
+		wait Found 2 items in this folder and its subfolders.
 		shots search
 		reach link Show Report.txt in office/2026/May
 		press Enter
 		wait heading May
 		wait link Report.txt
 		back
-		wait Found 2 items.
-		press Escape
-		check !location.hash.includes('search')
+		wait Found 2 items in this folder and its subfolders.
+		check document.querySelectorAll('main input:not([type=checkbox], [type=file])').length === 1
+		click searchbox Search
+		press End Backspace
+		wait 1 of 3 items
+		gone Found
+		check location.hash === '#files?path=office&filter=repor'
 		open files?path=endless
 		wait link sub
-		reach button Search
-		press Enter
+		reach searchbox Search
 		type file
+		reach button Search the subfolders too
 		press Enter
 		wait The search stopped early, because there are more.
 		type -none
@@ -461,7 +467,7 @@ photos() {
 		reach button Stop
 		press Enter
 		wait The search was stopped.
-		focused textbox Part of a name
+		focused searchbox Search
 	EOF
 	wait_for 5 fails grep -x web "/proc/$(cat "$M.pid")"/task/*/comm
 }
@@ -470,7 +476,7 @@ photos() {
 	store site/index.html:one
 	browse <<-EOF
 		open files?path=site
-		wait StaticText 1 of 1
+		wait StaticText kept only here
 		reach button Number of copies
 		press Enter
 		focused checkbox Keep a copy on every machine
@@ -491,11 +497,11 @@ photos() {
 	store blog/index.html:one office/a:a
 	browse <<-EOF
 		open files
-		wait cell stored
+		wait button only here
 		reach link blog
 		press ArrowDown
 		focused link office
-		press ArrowUp Tab Tab Tab Enter
+		press ArrowUp Tab Tab Enter
 		wait menu blog
 		press End
 		focused menuitem Delete
@@ -592,7 +598,7 @@ photos() {
 	browse <<-EOF
 		open files
 		wait The last changes of draft are only on this machine.
-		wait cell not stored
+		wait StaticText not stored
 		shots not-stored
 		click button Actions for draft
 		wait menuitem History
@@ -681,21 +687,22 @@ photos() {
 		wait link Open the state of
 		gone button Restore
 		press Escape
-		wait button Search
+		wait button Deleted files
 		gone button Number of copies
 		click button Deleted files
 		wait link Open gone.txt
 		gone button Restore
 		press Escape
 		click link Files
-		wait cell 1 of 1
-		gone button Set all folders back
+		wait button only here
 		click button Actions for site
 		wait menuitem History
 		gone menuitem Number of copies
+		gone menuitem Do not keep
 		press Escape
-		wait button only here
-		gone switch Keep
+		open backup
+		wait link Download all files
+		gone button Set all folders back
 	EOF
 }
 
@@ -710,7 +717,8 @@ photos() {
 		wait button Upload files
 		drop $D/up/site
 		wait Uploaded site to Files.
-		wait cell stored
+		wait cell only here
+		gone StaticText being
 		click link site
 		wait cell 4 B
 		run echo second >$D/up/site/index.html

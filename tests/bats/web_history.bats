@@ -103,6 +103,7 @@ load lib/web_files
 		open files
 		wait link letters
 		shots root
+		open backup
 		reach button Set all folders back
 		press Enter
 		wait heading What has changed
@@ -115,7 +116,7 @@ load lib/web_files
 		reach button Set back to
 		press Enter
 		wait Set all folders back to
-		wait button Restore letters
+		poll test ! -e $F/letters && grep -x new $F/letters~versions/*/new.txt
 		poll grep -x precious $F/notes/plan.txt $F/photos/a.txt
 		click button Undo
 		wait dialog Restore the folders from before?
@@ -124,17 +125,19 @@ load lib/web_files
 		poll grep -x encrypted $F/notes/plan.txt
 		run rm $M/pins/*
 		reload
-		wait heading All folders have been removed.
 		click button Set all folders back
 		$choose
 		wait heading Coming back (2)
 		click button Set back to
-		wait link photos
+		poll test -e $F/photos
 		click button Undo
-		wait heading All folders have been removed.
+		wait The change was undone.
+		poll test ! -e $F/photos
 		click button Set all folders back
 		$choose
 		click button Set back to
+		wait Set all folders back to
+		open files
 		wait link photos
 	EOF
 	holds "$F" notes/{plan,list}.txt:precious photos/a.txt:precious
@@ -164,7 +167,7 @@ await_records() {
 	sync "$F/"
 	browse <<-EOF
 		screen 1200x1400
-		open files
+		open backup
 		click button Set all folders back
 		check /<b>photos was deleted.*notes was changed on $(jq -r .cluster.peername "$C/service.json").*Added ransom.txtChanged 9: 1.txt.*Added last.txt/.test(document.querySelector('.times').textContent)
 		wait The history begins here.
@@ -212,7 +215,7 @@ await_records() {
 	done
 	await_records notes
 	browse <<-EOF
-		open files
+		open backup
 		click button Set all folders back
 		check document.querySelectorAll('.times > li').length === 200
 		click button Show older changes
@@ -229,7 +232,7 @@ await_records() {
 	store notes/a.txt:encrypted
 	await_records notes
 	browse <<-EOF
-		open files
+		open backup
 		click button Set all folders back
 		click button Go back to before this
 		wait button Set back to

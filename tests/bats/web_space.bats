@@ -4,18 +4,22 @@ load lib/common
 load lib/http
 load lib/web_files
 
-@test "three clicks free the space of a deleted folder, and other folders keep their history" {
+@test "three clicks free the space of a deleted folder, other folders keep their history, and no button frees under a megabyte" {
 	local films=$'<b>films\n50%'
 	mkdir "$F/$films"
 	head -c 8MB /dev/urandom >"$F/$films/film"
-	store taxes/2025:paid taxes/2026:due
-	rm -r "${F:?}/$films" "$F/taxes/2025"
+	mkdir "$F/taxes"
+	head -c 1200kB /dev/urandom >"$F/taxes/scan"
+	store taxes/2025:paid taxes/2026:due notes/{old,new}:text
+	rm -r "${F:?}/$films" "$F"/taxes/{2025,scan} "$F/notes/old"
 	sync "$F/"
 	browse <<-EOF
 		open
 		click link Space
 		wait image The disk.
 		wait 8 MB of earlier versions
+		wait rowheader notes
+		gone earlier versions of notes
 		shots space
 		click button Free 8 MB: earlier versions of <b>films↵50%
 		wait itself was deleted or renamed
@@ -33,5 +37,5 @@ load lib/web_files
 		wait Restored 2025.
 	EOF
 	holds "$F/taxes" 2025:paid 2026:due
-	[ -z "$(find "$BATS_FILE_TMPDIR/kubo/blocks" -name '*.data' -size +100k)" ]
+	[ "$(du -sb "$BATS_FILE_TMPDIR/kubo/blocks" | cut -f1)" -lt 2000000 ] # Only the scan is left.
 }

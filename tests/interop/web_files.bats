@@ -86,7 +86,8 @@ browse() {
 	mapfile -t before < <(lines_in "$(files 1)/family" | grep -v list.conflict)
 	browse <<-EOF
 		open files
-		wait cell 2 of 2
+		wait cell here and on host2
+		gone of 2
 		wait There are 2 conflicts here
 		click link family
 		wait conflict copy
@@ -145,12 +146,15 @@ browse() {
 	wait_for 60 test ! -e "$(files 2)/second"
 }
 
-@test "a switch chooses whether this machine keeps a folder, and asks before only one would" {
+@test "the menu of a row chooses whether this machine keeps a folder, and asks before only one would" {
 	ours_init 2 "$connect_soon"
 	peers_know 2 1
 	ours_start 2
 	wait_for 60 are_connected 1 2
 	share '<b>photos' a:1
+	head -c 2MB /dev/urandom >"$(files 1)/<b>photos/film" # The page offers to free no smaller folder.
+	sync "$(files 1)/<b>photos"
+	wait_for 30 grep -q '^2/2 .* <b>photos' "$(mnt 1)/status/copies"
 	share documents a:2
 	echo no documents >"$(mnt 2)/status/keep"
 	wait_for 30 grep -q '^1/1 .* documents' "$(mnt 1)/status/copies"
@@ -158,17 +162,20 @@ browse() {
 		open files
 		wait button here and on host2
 		shots choice
-		click switch Keep documents on this machine
+		click button Actions for documents
+		click menuitem Do not keep on this machine
 		wait documents stays here, because no other machine would keep it.
 		shots choice-refused
-		reach switch Keep <b>photos on this machine
-		press Space
+		reach button Actions for <b>photos
+		press Enter
+		reach menuitem Do not keep on this machine
+		press Enter
 		wait Only host2 would keep <b>photos.
 		shots choice-question
 		run test ! -s $(mnt 1)/status/keep
 		click button Do not keep it here
 		wait button on host2
-		check document.activeElement.ariaChecked === 'false'
+		focused button Actions for <b>photos
 		run grep -x 'no <b>photos' $(mnt 1)/status/keep
 		poll test ! -s $(mnt 1)/status/files
 		gone handing over
@@ -196,7 +203,8 @@ browse() {
 		screen 360x640
 		wait button on host2
 		check document.documentElement.scrollWidth <= innerWidth
-		click switch Keep <b>photos on this machine
+		click button Actions for <b>photos
+		click menuitem Keep on this machine
 		click button here and on host2
 		wait You have chosen to always keep it here.
 		click button Forget the choice
@@ -240,7 +248,7 @@ browse() {
 		open files
 		wait button on host2 (offline)
 		wait kept elsewhere
-		wait ? of 1
+		gone 0 of 1
 		shots choice-offline
 	EOF
 }
