@@ -14,6 +14,7 @@ import { visible } from './words.js';
 
 const pages = { files, overview, pins, space, backup, machines: overview, peers: overview };
 const main = document.getElementById('main');
+const verdictLink = document.querySelector('#verdict a');
 let peer = '';
 let alarm = ''; // the verdict, if something is wrong
 let first; // the page of the bare address, once that is known
@@ -27,11 +28,10 @@ function showTitle() {
 
 function showVerdict() {
 	const { kind, text } = verdict(health);
-	const line = document.getElementById('verdict');
 
-	line.className = `is-${kind}`;
-	update(line.firstChild, text);
-	alarm = kind === 'bad' ? `⚠ ${text.replace(/\.$/, '')}` : '';
+	verdictLink.parentNode.className = `is-${kind}`;
+	update(verdictLink, text);
+	alarm = kind === 'bad' ? `⚠ ${text.split('.')[0]}` : '';
 	showTitle();
 }
 
@@ -61,7 +61,10 @@ function open() {
 		if (present)
 			main.ariaLabel = link.textContent;
 	}
-	document.querySelector('header').classList.toggle('detailed', page === overview);
+	if (page === overview)
+		verdictLink.removeAttribute('href');
+	else
+		verdictLink.href = '#overview';
 	delete main.dataset.place;
 	main.replaceChildren();
 	change = page.show(main, query, leave.signal);

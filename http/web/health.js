@@ -18,7 +18,7 @@ const SOURCES = {
 
 /**
  * The latest reply of each source, or undefined while it is unknown, so that an old "safe" never stays on the page.
- * `failures` says for each source why its last request has failed. `isUncounted` is set while no count is attempted.
+ * `failures` has for each source the error of its last request, if any. `isUncounted` is set while no count is attempted.
  */
 export const health = { failures: {}, isUncounted: false };
 
@@ -55,16 +55,16 @@ function set(name, reply, failure) {
 /** Returns whether the peer has spent the time on waiting. A reply that is overdue makes the last one unknown. */
 async function load(name) {
 	const { path, isCount, waits } = SOURCES[name];
-	const overdue = (!isCount || isSmall()) && setTimeout(() => set(name, undefined, isCount ? '' : 'pinfs is slow to answer.'), OVERDUE_MS);
+	const overdue = (!isCount || isSmall()) && setTimeout(() => set(name, undefined, !isCount && new Error('The reply is overdue.')), OVERDUE_MS);
 
 	try {
 		const reply = await json('GET', path);
 
-		set(name, reply.known === false ? undefined : reply, '');
+		set(name, reply.known === false ? undefined : reply);
 		return waits?.(reply);
 	} catch (error) {
 		ignore(error);
-		set(name, undefined, error.message);
+		set(name, undefined, error);
 		return false;
 	} finally {
 		clearTimeout(overdue);
@@ -112,7 +112,7 @@ export function startHealth() {
 	document.addEventListener('visibilitychange', () => {
 		if (document.hidden)
 			return;
-		set('tally', undefined, ''); // Nothing was counted while the tab was hidden.
+		set('tally', undefined); // Nothing was counted while the tab was hidden.
 		askNow(...Object.keys(SOURCES));
 	});
 }

@@ -22,10 +22,8 @@ export async function request(method, path, options = {}) {
 	} catch (error) {
 		if (error.name === 'AbortError')
 			throw error;
-		connected(false);
 		throw new Error('pinfs does not answer. Check that it is running, and that this device is connected.');
 	}
-	connected(true);
 	if (!answer.ok)
 		throw refusal(answer.status, answer.statusText, answer.headers.get('Content-Type'), await answer.text());
 	return answer;
@@ -84,15 +82,6 @@ export function sendWithProgress(method, path, body, signal, progress) {
 		sending.setRequestHeader(...Object.entries(OWN_PAGE)[0]);
 		sending.send(body);
 	});
-}
-
-function connected(yes) {
-	const note = document.getElementById('offline');
-
-	if (note.hidden !== yes) {
-		note.hidden = yes;
-		note.textContent = yes ? '' : 'pinfs does not answer. This page shows its last known state.';
-	}
 }
 
 /** Waits. When the page is left, it returns at once. */

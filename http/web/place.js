@@ -137,7 +137,9 @@ export function emptyState({ path, listing: { folder, error, items }, view, hadF
 	}
 	if (hadFolders === undefined || !(health.state || health.failures.state))
 		return line('Loading …');
-	return [title(hadFolders || !health.state ? 'There are no files now.' : 'There are no files yet.'), folder.writable && [
+	if (!health.state)
+		return [title('No files are listed.'), line('pinfs does not say whether some were removed.')];
+	return [title(hadFolders ? 'There are no files now.' : 'There are no files yet.'), folder.writable && [
 		hadFolders && folder.rewindable && line('To bring back earlier folders, use "Set all folders back" in ', element('a', { href: '#backup' }, 'Backup'), '.'),
 		line('Drop files and folders here, or choose "Upload files". The cluster stores them, and every machine shows them.'),
 		line('You can also copy them into the mounted folder: ', element('code', {}, 'cp -r ~/photos ~/pinfs/files/'))]];

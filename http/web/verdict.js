@@ -70,7 +70,7 @@ function withoutCount({ failures, isUncounted }) {
 		return { kind: 'calm', text: 'No problem is reported. Open the overview to count the copies.' };
 	const failure = failures.tally || failures.pins;
 
-	return failure ? { kind: 'wait', text: `The copies cannot be counted. ${failure}` } : { kind: 'calm', text: 'Counting the copies on all machines …' };
+	return failure ? { kind: 'wait', text: `The copies cannot be counted. ${failure.message}` } : { kind: 'calm', text: 'Counting the copies on all machines …' };
 }
 
 function sentence(problems, health) {
@@ -97,9 +97,12 @@ function sentence(problems, health) {
  */
 export function verdict(health) {
 	const { state, peers, pins, failures } = health;
+	const failure = failures.state || failures.peers;
 
-	if (failures.state || failures.peers)
-		return { kind: 'bad', text: 'The state of your files is unknown, because pinfs does not report it.', problems: [] };
+	if (failure?.status)
+		return { kind: 'bad', text: `The state of your files is unknown. ${failure.message}`, problems: [] };
+	if (failure)
+		return { kind: 'bad', text: 'pinfs does not answer. This page shows its last known state.', problems: [] };
 	if (!state || !peers)
 		return { kind: 'calm', text: 'Checking your files …', problems: [] };
 	const problems = problemsOf(state, peers, pins);

@@ -126,7 +126,7 @@ second() {
 		wait Your files are safe
 		run kill $(pid_of "$(mnt 1)")
 		wait pinfs does not answer.
-		check document.title.startsWith('⚠ The state of your files is unknown')
+		check document.title.startsWith('⚠ pinfs does not answer – Overview')
 		gone safe
 		gone up to date
 	EOF

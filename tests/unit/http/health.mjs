@@ -8,12 +8,12 @@ const timers = new Set();
 let now = 0;
 let pins = 10;
 let peer = 'answers'; // or "hangs" or "fails"
-let held = []; // These functions let a peer that hangs answer.
+const held = []; // These functions let a peer that hangs answer.
 let asked = {}; // the number of requests for each route
 
 Date.now = () => now;
 Object.assign(globalThis, {
-	document: Object.assign(new EventTarget(), { hidden: false, getElementById: () => ({}) }),
+	document: Object.assign(new EventTarget(), { hidden: false }),
 	location: { origin: 'http://peer', pathname: '/' },
 	addEventListener() {},
 	setTimeout(run, ms) {
@@ -76,7 +76,6 @@ await pass(15000);
 assert(!health.state && health.failures.state && !health.tally, 'The replies of a peer that hangs have stayed.');
 peer = 'fails';
 held.forEach((done) => done());
-held = [];
 await pass(MINUTE_MS);
 assert(!health.state && health.failures.state);
 peer = 'answers';

@@ -12,7 +12,6 @@ let counts; // the requests to count, each with its signal, and the function tha
 
 Date.now = () => now;
 Object.assign(globalThis, {
-	document: { getElementById: () => ({}) },
 	location: { origin: 'http://peer', pathname: '/' },
 	fetch: (address, { method, signal }) => new Promise((done, failed) => {
 		const reply = (value, ok = true) => done({ ok, status: ok ? 200 : 503, headers: new Map(), text: () => JSON.stringify(value) });

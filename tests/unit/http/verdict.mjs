@@ -4,6 +4,7 @@ import { load } from './modules.mjs';
 
 const { verdict } = await load('verdict.js');
 const ALONE = 'not_connected';
+const REFUSAL = { status: 500, message: 'Out of memory.' };
 
 /** Returns the kind and the sentence for a cluster of nas, which shows the page, and laptop. */
 function judge({ kinds = [], unstored = [], laptop = {}, report = {}, tally = {}, pins = {}, current = true, health = {} }) {
@@ -44,9 +45,10 @@ for (const [facts, expected] of [
 	[{ current: false }, 'calm: This machine is getting the latest changes from the others …'],
 	[{ health: { state: undefined } }, 'calm: Checking your files …'],
 	[{ health: { peers: undefined } }, 'calm: Checking your files …'],
-	[{ health: { state: undefined, failures: { state: 'Out of memory.' } } }, 'bad: The state of your files is unknown, because pinfs does not report it.'],
+	[{ health: { state: undefined, failures: { state: REFUSAL } } }, 'bad: The state of your files is unknown. Out of memory.'],
+	[{ health: { peers: undefined, failures: { peers: new Error() } } }, 'bad: pinfs does not answer. This page shows its last known state.'],
 	[{ health: { pins: undefined } }, 'calm: Counting the copies on all machines …'],
-	[{ health: { tally: undefined, failures: { tally: 'Out of memory.' } } }, 'wait: The copies cannot be counted. Out of memory.'],
+	[{ health: { tally: undefined, failures: { tally: REFUSAL } } }, 'wait: The copies cannot be counted. Out of memory.'],
 	[{ health: { tally: undefined, isUncounted: true } }, 'calm: No problem is reported. Open the overview to count the copies.'],
 	[{ health: { tally: undefined, isUncounted: true }, kinds: ['folders_vanished'] }, 'bad: 1 problem needs your attention.'],
 ])
