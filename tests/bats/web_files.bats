@@ -216,7 +216,7 @@ photos() {
 		shots replace
 		click button Upload only the others
 		wait Uploaded sub to office.
-		run grep -x old $F/office/old.txt; grep -x old $F/office/sub/a.txt; test -d $F/office/sub/empty
+		poll grep -x old $F/office/old.txt; grep -x old $F/office/sub/a.txt; test -d $F/office/sub/empty
 		drop $D/up/old.txt $D/up/sub
 		wait dialog 4 files exist already
 		click button Replace
@@ -251,7 +251,7 @@ photos() {
 		wait Uploaded image.jpg to photos. The new name is image (4).jpg.
 		attach $D/up/a/new.jpg $D/up/b/new.jpg
 		wait The new name is new (2).jpg.
-		run grep -x old $F/photos/image.jpg
+		poll grep -x old $F/photos/image.jpg
 		attach $D/up/c/image.jpg $D/up/d/image.jpg
 		click button Replace
 		wait The new name is image (5).jpg.
@@ -289,7 +289,7 @@ photos() {
 		wait The upload was cancelled.
 		throttle -1
 		poll test "\$(ls -A $F/office | wc -l)" = 2
-		run grep -x old $F/office/film.bin
+		poll grep -x old $F/office/film.bin
 		drop $D/up/taken $D/up/fine.txt
 		wait 1 of 2 files was not uploaded.
 		wait StaticText taken:
@@ -326,7 +326,7 @@ photos() {
 		type first
 		press Enter
 		wait Renamed a.txt to first.txt.
-		run test -e $F/office/first.txt
+		poll test -e $F/office/first.txt
 		order link b.txt, link c.txt, link first.txt
 		click button Undo
 		wait The change was undone.
@@ -338,7 +338,7 @@ photos() {
 		click button Delete
 		wait Deleted sub100%, a.txt, b.txt.
 		wait 2 items
-		run test ! -e $F/office/a.txt
+		poll test ! -e $F/office/a.txt
 		click button Undo
 		wait The change was undone.
 		wait 5 items
@@ -605,7 +605,7 @@ photos() {
 		gone Share a link
 		click menuitem Delete
 		wait they cannot be brought back
-		run test -e $F/draft/letter.txt
+		poll test -e $F/draft/letter.txt
 		click button Delete
 		wait Deleted draft. This cannot be undone
 	EOF

@@ -19,10 +19,10 @@ load lib/web_files
 		wait cell alpha
 		click button Restore the state of
 		wait Restored index.html.
-		run grep -x one $F/site/index.html
+		poll grep -x one $F/site/index.html
 		click button Undo
 		wait The change was undone.
-		run grep -x two $F/site/index.html; sync $F/
+		poll grep -x two $F/site/index.html; sync $F/
 		click button History
 		wait link Look inside
 		shots history
@@ -43,15 +43,15 @@ load lib/web_files
 		gone menuitem Delete
 		click menuitem Restore
 		wait Restored logo.txt.
-		run grep -x logo $F/site/logo.txt; test -e $F/site/later.txt
+		poll grep -x logo $F/site/logo.txt; test -e $F/site/later.txt
 		click button Undo
 		wait The change was undone.
-		run test ! -e $F/site/logo.txt
+		poll test ! -e $F/site/logo.txt
 		click button Restore this folder
 		wait Restored site.
 		gone This is an earlier state.
 		wait link logo.txt
-		run grep -x one $F/site/index.html; test ! -e $F/site/later.txt
+		poll grep -x one $F/site/index.html; test ! -e $F/site/later.txt
 		click button Undo
 		wait link later.txt
 	EOF
@@ -80,7 +80,7 @@ load lib/web_files
 		wait Restored first.txt.
 		wait button Restore all 2
 		shots deleted
-		run grep -x one $F/site/news/first.txt
+		poll grep -x one $F/site/news/first.txt
 		click button Undo
 		click button Restore all 3
 		wait No deleted file was found
