@@ -187,7 +187,6 @@ struct cluster_request {
 		struct recover_all_args recover_all;
 		struct gc_all_args gc_all;
 		struct resolve_args resolve;
-		struct repo_stat_args repo_stat;
 	};
 	/* The size of the dump, or of the list of pins and unpins, that the request applies. The
 	 * mount extends its timeout for a large input. */

@@ -233,9 +233,3 @@ struct resolve_args {
 	char *path;     /* An IPFS path, such as /ipns/NAME or /ipfs/CID/file. */
 	struct cid cid; /* Result: the CID at that path. */
 };
-
-/* The arguments of CLUSTER_REPO_STAT. */
-struct repo_stat_args {
-	/* How long to wait for the members. 0 selects the default, FANOUT_MS (members/fanout.h). */
-	uint64_t timeout_ms;
-};

@@ -451,8 +451,7 @@ static void repo_on_done(void *arg, struct fanout_peer *peers, size_t n)
 
 void repo_ask_start(struct cluster_request *rq)
 {
-	struct fanout_call call = { "IPFSConnector", "RepoStat", .ms = rq->repo_stat.timeout_ms,
-				    .done = repo_on_done, .arg = rq };
+	struct fanout_call call = { "IPFSConnector", "RepoStat", .done = repo_on_done, .arg = rq };
 
 	ask_add_members(rq->cluster, &call.peers);
 	if (fanout_start(rq->cluster->fanouts, &call, rpc_empty_encode(&call.argument)) < 0)

@@ -100,7 +100,7 @@ async function restoreVanished({ version, deleted, deleted_names: deletedNames }
 		element('p', {}, 'These come back on all machines, each in the last state that this machine has kept. No other folder changes.'),
 		nameList(folders.map(({ name, was }) => name === was ? name : `${name} (the name ${was} is in use again)`).sort()),
 		deleted > 0 && element('p', {}, `What had been deleted before stays deleted: ${listed(deletedNames, deleted)}.`),
-		element('p', { class: 'muted' }, 'If their files were overwritten before they vanished, use "Set all folders back" instead.'),
+		element('p', { class: 'muted' }, 'If their files were overwritten before they vanished, use "Set all folders back" in "Backup" instead.'),
 		element('div', { class: 'row' }, button(`Restore ${count(folders.length, 'item')}`, 'primary', restore))].filter(Boolean));
 
 	async function restore() {

@@ -13,13 +13,6 @@ const PATIENCE_MS = 1000; // then the preview is shown without the changes that 
 const NAMED_MAX = 100;
 const VERBS = { added: 'Brings back', changed: 'Sets back', removed: 'Deletes' };
 
-/** The value of a field of the type datetime-local. */
-function localTime(time) {
-	const at = new Date(time);
-
-	return new Date(at - at.getTimezoneOffset() * 60000).toISOString().slice(0, 19);
-}
-
 function section(title, text, names, detail = () => null) {
 	return names.length > 0 && element('section', {}, element('h3', {}, `${title} (${number(names.length)})`), element('p', { class: 'muted' }, text),
 		element('ul', {}, names.slice(0, NAMED_MAX).map((name) => element('li', {}, shown(name), detail(name))),
@@ -106,8 +99,8 @@ async function rewind(time, words, report) {
 		}));
 }
 
-/** Opens the dialog, which shows either the list of changes or the preview of a time. It begins with the time @proposed, if there is one. */
-export function openRewind(proposed) {
+/** Opens the dialog, which shows either the list of changes or the preview of a time. */
+export function openRewind() {
 	const open = new AbortController();
 	let previewing = new AbortController();
 	// A typed second includes the changes within it, because the history shows whole seconds.
@@ -184,8 +177,4 @@ export function openRewind(proposed) {
 	}
 
 	box.classList.add('rewind');
-	if (proposed) {
-		field.value = localTime(proposed);
-		choose(proposed);
-	}
 }

@@ -184,7 +184,7 @@ void web_get_state(struct http_request *rq)
 {
 	json_t *state = json_pack("{s:b,s:o,s:b,s:b}", "read_only", web_is_read_only(rq), "pins",
 				  web_own_pins(rq), "files", web_has_files(rq), "current",
-				  cluster_caught_up(rq->cluster));
+				  cluster_is_ready(rq->cluster));
 	const int r = add_problems(&rq->front->opt, state);
 	json_int_t used, total;
 
