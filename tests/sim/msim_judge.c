@@ -372,10 +372,11 @@ static void check_folder_time(const struct merge *merge, const struct msim_part 
 	bool has_source = false, is_taken_whole = false, hides_names = false;
 
 	for (MSIM_EACH(const struct msim_part, part, merge->before)) {
-		const struct msim_node *old = part->nodes.v[0];
+		const struct msim_node *old;
 
 		if (part->place != folder->place)
 			continue;
+		old = part->nodes.v[0];
 		has_source |=
 		    old->time <= node->time && node->time - old->time < (int64_t)merge->inputs.n;
 		is_taken_whole |= msim_same_files(old, node);
