@@ -47,6 +47,11 @@ is_away() {
 	jq -r 'select(.peer == "'"$(peer_id "$1")"'") | .error' "$(mnt 1)/status/missing" | grep "$2"
 }
 
+# page_shows_away N: whether the page of host 1 shows host N as down, and in maintenance.
+page_shows_away() {
+	rest 1 web/peers | jq -e "any(.name == \"host$1\" and (.up | not) and (.maintenance | fromdate > now))"
+}
+
 @test "a host in maintenance keeps its pins until it is back or its time has ended" {
 	stage "the pins of a host in maintenance stay, also for a peer that starts meanwhile"
 	echo 1h >"$(mnt 3)/peers/maintenance"
@@ -56,8 +61,7 @@ is_away() {
 	ours_start 4
 	wait_for 30 knows_of 4 3
 	wait_for 20 holds 3 8 4
-	[ "$(on 1 curl -sf http://127.0.0.1:9094/web/peers |
-		jq -c '.[] | select(.name == "host3") | [.up, (.maintenance | fromdate > now)]')" = "[false,true]" ]
+	wait_for 20 page_shows_away 3
 	stays 45 holds 3 8
 	for n in 1 2 4; do
 		fails grep -F "fewer live copies" "$(mnt "$n")/health/problems"
