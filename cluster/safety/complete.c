@@ -23,6 +23,7 @@
 #define ID_TEXT (2 * STORE_ID_BYTES)
 #define DISCOVERY_MS 60000 /* time that other peers need to discover a new peer */
 #define CONNECT_MS 3000    /* time needed to connect to running peers with known addresses */
+#define GREETING_MS 15000  /* time that a pinfs peer may need to connect, and to announce heads */
 #define NOT_RESUMED INT64_MIN
 
 /* The ID in store-id in the state COMPLETE_NEW: no store of this peer has had the pinset yet. */
@@ -448,25 +449,36 @@ bool cluster_caught_up(const struct cluster *cluster)
 	       (!cluster->consensus || cluster->consensus->ops->caught_up(cluster->consensus));
 }
 
-static bool stop_at_source(void *has_source, const struct member *member)
+struct source_search {
+	int64_t waited_ms;
+	bool is_found;
+};
+
+/* A pinfs peer announces its heads when it connects, so its silence means that it has none. */
+static bool stop_at_source(void *arg, const struct member *member)
 {
-	*(bool *)has_source = member->connected && member->trusted;
-	return !*(bool *)has_source;
+	struct source_search *search = arg;
+
+	search->is_found = member->connected && member->trusted &&
+			   (search->waited_ms < GREETING_MS || member_runs_another(member));
+	return !search->is_found;
 }
 
 /* The wait has a limit, because a member omits the heads that others have announced. */
 bool cluster_awaits_announcement(const struct cluster *cluster)
 {
 	const int64_t resumed_ms = atomic_load(&cluster->complete->resumed_ms);
-	const int64_t waited = clock_mono_ms() - resumed_ms;
+	struct source_search search = { 0 };
 	struct consensus_sync sync;
-	bool has_source = false;
 
 	if (resumed_ms == NOT_RESUMED || !cluster->consensus || !cluster_sync(cluster, &sync) ||
-	    sync.last_heard_s > 0 || waited > cluster->opt.crdt->rebroadcast_interval_ms * 3 / 2)
+	    sync.last_heard_s > 0)
 		return false;
-	cluster_each_member(cluster, stop_at_source, &has_source);
-	return has_source || waited < CONNECT_MS;
+	search.waited_ms = clock_mono_ms() - resumed_ms;
+	if (search.waited_ms > cluster->opt.crdt->rebroadcast_interval_ms * 3 / 2)
+		return false;
+	cluster_each_member(cluster, stop_at_source, &search);
+	return search.is_found || search.waited_ms < CONNECT_MS;
 }
 
 /* The engine counts the blocks of an announcement before it counts the announcement, so the order

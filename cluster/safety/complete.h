@@ -62,7 +62,8 @@ bool cluster_caught_up(const struct cluster *cluster);
 
 /* Returns whether this crdt peer has started with pins, and no member has announced its changes
  * yet. ipfs-cluster-service does that only at its next rebroadcast. The wait ends after one and a
- * half rebroadcast intervals, or after 3 seconds while no trusted peer is connected. */
+ * half rebroadcast intervals, after 15 seconds while only pinfs peers are connected, and after 3
+ * seconds while no trusted peer is. */
 bool cluster_awaits_announcement(const struct cluster *cluster);
 
 /* Returns whether the pinset is current, and can be changed. That is health/ready, apart from what

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # what the libraries set
 # bats file_tags=root
 load ../bats/lib/common
+load ../bats/lib/archive
 load lib/hosts
 load lib/merge
 
@@ -187,10 +188,10 @@ pair() {
 	wait_for 30 all_exist
 }
 
-# go_pair: starts pinfs on host 1, which can wait long for an announcement, and a Go peer on host 2.
+# go_pair [FILTER]: starts pinfs on host 1, which can wait long for an announcement, and a Go peer on host 2.
 go_pair() {
 	ours_init 1 '.consensus.crdt.rebroadcast_interval = "10m"'
-	go_init 2
+	go_init 2 "${1:-.}"
 	peers_know 1 2
 	go_start 2
 	ours_start 1
@@ -209,6 +210,25 @@ go_pair() {
 	wait_for 30 jq -e .connected "$M/peers/$(peer_id 2).json"
 	wait_for 60 is_ready
 	[ "$(cids <"$M/state/export")" = "$kept" ]
+}
+
+@test "a daily save waits until the peer is ready, but then saves what the peer has" {
+	skip_without_go
+	timers archive_ready=3s
+	go_pair '.consensus.crdt.rebroadcast_interval = "1h"'
+	wait_for 30 is_ready
+	touch "$M/pins/$(content one).json"
+	wait_for 30 go_has 2 "$(content one)"
+	wait_for 60 all_exist
+	pinfs_stop "$M"
+	ours_start 1
+	wait_for 30 can_take_pins
+	grep -x 0 "$M/health/ready"
+	archive=$(archive_folder) began=$SECONDS
+	echo "$archive" >"$M/archive/daily"
+	wait_for 60 compgen -G "$archive/2*.car"
+	[ $((SECONDS - began)) -ge 2 ]
+	grep -x 0 "$M/health/ready"
 }
 
 @test "a Go peer whose Kubo stays stopped is a problem" {
