@@ -60,6 +60,7 @@ restore() {
 	ours_start 2
 	wait_for 30 grep -x 1 "$(mnt 2)/health/ready"
 	wait_for 30 test -e "$(mnt 1)/peers/$(peer_id 2).json"
+	wait_for 30 grep -x 1 "$(mnt 1)/health/ready"
 	restore 1
 	wait_for 30 pins_same "$D/restored" "$(mnt 2)"
 	import_dump "$D/restored" "$(mnt 2)"
