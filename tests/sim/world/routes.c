@@ -84,21 +84,21 @@ static const struct machine *find_server(const struct machine *excluded)
 	return NULL;
 }
 
-static bool is_in_all_peerstores(const struct machine *server)
+static bool is_in_peerstore(const struct machine *machine, const struct machine *owner)
 {
+	const struct path file = path_in(disk_folder(owner->name).s, "peerstore");
 	static struct buf text;
 
-	each_machine (machine) {
-		const struct path file = path_in(disk_folder(machine->name).s, "peerstore");
+	buf_reset(&text);
+	return path_read(file.s, PEERSTORE_BYTES, &text, NULL) == 0 && buf_terminate(&text) == 0 &&
+	       strstr((const char *)text.data, peer_address_of(machine));
+}
 
-		if (machine == server || !is_member(machine))
-			continue;
-		buf_reset(&text);
-		if (path_read(file.s, PEERSTORE_BYTES, &text, NULL) < 0 ||
-		    buf_terminate(&text) < 0 ||
-		    !strstr((const char *)text.data, peer_address_of(server)))
+static bool is_in_all_peerstores(const struct machine *server)
+{
+	each_machine (machine)
+		if (machine != server && is_member(machine) && !is_in_peerstore(server, machine))
 			return false;
-	}
 	return true;
 }
 
@@ -213,9 +213,21 @@ static bool is_working(const struct machine *machine)
 	       !node_of(machine)->is_blocked;
 }
 
+/* A new machine that can dial nobody stays alone, because no member has its address. */
+static bool can_be_found(const struct machine *machine)
+{
+	each_machine (other)
+		if (other != machine && is_running(other) &&
+		    (is_in_peerstore(machine, other) ||
+		     (!network_is_cut(machine, other) && network_may_dial(machine, other))))
+			return true;
+	return false;
+}
+
 static bool must_connect(const struct machine *a, const struct machine *b)
 {
-	return a != b && is_working(a) && is_working(b) && !routes_are_apart(a, b);
+	return a != b && is_working(a) && is_working(b) && !routes_are_apart(a, b) &&
+	       can_be_found(a) && can_be_found(b);
 }
 
 /* Returns what is wrong with the connections of @a to @b, or NULL. */
