@@ -209,20 +209,20 @@ static void add_move(struct moves *moves, int64_t marked, int64_t arrived, bool 
 	moves->has_failed |= latest > 0 && has_failed;
 }
 
-/* Notes the last move of the present version @pin, which this peer does not have whole. The pinset
- * does not tell which pins an import has brought back, so any late arrival counts. Damage after the
- * fetch makes no move awaited. */
+/* Notes the last move of the present version @pin, which this peer does not have whole. A hole may
+ * hide files that only the source of that move still has, as after the rename of a lost root. The
+ * pinset does not tell which pins an import has brought back, so any late arrival counts too. */
 static void note_move(struct moves *moves, const struct store_txn *txn, const struct pin *pin,
 		      const struct version_info *info, const struct status_row *status,
 		      int64_t arrived)
 {
 	const struct hole_summary holes = holes_sum_up(txn, &pin->cid);
-	const bool is_late = version_is_made(info) && arrived - PROMPT_S > info->stored &&
-			     (!status->was_pinned || holes.has_unfetched);
+	const bool is_late =
+	    version_is_made(info) && arrived - PROMPT_S > info->stored &&
+	    (holes.has_unfetched || (!status->was_pinned && !holes_is_usable(txn, &pin->cid)));
 
-	if (holes.has_unfetched || !holes_is_usable(txn, &pin->cid))
-		add_move(moves, last_fate_lacks_move(txn, pin, info->borrowed) ? info->borrowed : 0,
-			 is_late ? arrived : 0, holes.has_accepted);
+	add_move(moves, last_fate_lacks_move(txn, pin, info->borrowed) ? info->borrowed : 0,
+		 is_late ? arrived : 0, holes.has_accepted);
 }
 
 /* Notes the last move of the present version @cid of other holders. Returns 0 or -ENOMEM. */

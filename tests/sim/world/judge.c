@@ -735,6 +735,7 @@ static void find_writes(const struct buf *tree)
 			continue;
 		write = write_of(entry->write);
 		write->is_present = true;
+		write->was_moved |= places_is_in_former_root(entry->path);
 		write->is_readable |= entry->access == ENTRY_READABLE;
 		if (entry->access == ENTRY_BEHIND_ROT)
 			write->endangered |= BY_DAMAGE;

@@ -241,6 +241,39 @@ static void a_shared_folder_whose_root_is_lost_can_be_renamed(void)
 	rename_a_lost_root(2);
 }
 
+static void expect_earlier_state_after_a_rename(const char *name, int write)
+{
+	const struct cid root = block_of(alice, name);
+
+	destroy_block(&root);
+	scrub(alice);
+	scrub(bob);
+	wait_for(5 * MINUTE);
+	rename_folder(alice, name, "autumn");
+	wait_for(10 * MINUTE);
+	let_a_week_pass();
+	if (!earlier_is_reported(write))
+		wrong("no report names a version with the plan");
+}
+
+static void the_state_before_a_lost_root_outlives_a_rename(void)
+{
+	const int plan = share_a_folder(2);
+
+	save(alice, "trip/hotel.txt");
+	settle();
+	expect_earlier_state_after_a_rename("trip", plan);
+}
+
+static void it_also_does_if_a_rename_has_made_that_root(void)
+{
+	const int plan = share_a_folder(2);
+
+	rename_folder(alice, "trip", "summer");
+	settle();
+	expect_earlier_state_after_a_rename("summer", plan);
+}
+
 /* Returns the write that only the dead bob has. */
 static int rename_an_awaited_root(void)
 {
@@ -354,6 +387,8 @@ const struct scenario lost_base_scenarios[] = {
 	SCENARIO(a_reset_keeps_the_changes_that_no_holder_has_copied),
 	SCENARIO(a_pin_whose_root_is_lost_can_be_renamed),
 	SCENARIO(a_shared_folder_whose_root_is_lost_can_be_renamed),
+	SCENARIO(the_state_before_a_lost_root_outlives_a_rename),
+	SCENARIO(it_also_does_if_a_rename_has_made_that_root),
 	SCENARIO(a_renamed_folder_gets_the_files_of_a_lost_root_that_returns),
 	SCENARIO(the_rename_of_a_lost_root_waits_for_its_salvage),
 	SCENARIO(a_holder_that_is_too_late_for_that_salvage_reports_its_version),

@@ -298,6 +298,14 @@ bool places_moved_with_folder(int write)
 	return false;
 }
 
+bool places_is_in_former_root(const char *path)
+{
+	const char *rest = strchr(path, '/');
+
+	return rest && strncmp(rest + 1, path, (size_t)(rest - path)) == 0 &&
+	       strncmp(rest + 1 + (rest - path), ".conflict-", strlen(".conflict-")) == 0;
+}
+
 bool places_had_below(int write, const char *path)
 {
 	const struct place place = place_of(path);

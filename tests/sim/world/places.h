@@ -84,6 +84,9 @@ bool places_had_in_folder(int write, const char *name);
 /* Returns whether the folder of @write was renamed in this period, and its name was used again. */
 bool places_moved_with_folder(int write);
 
+/* Returns whether @path is in NAME/NAME.conflict-..., to which a rename moves a lost root. */
+bool places_is_in_former_root(const char *path);
+
 /* Returns whether @write was at @path or below it during this period. */
 bool places_had_below(int write, const char *path);
 
