@@ -158,7 +158,7 @@ int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e)
 
 /* ---- the pinset ---- */
 
-/* Nobody waits for a daily save, so it can also wait for a quorum. */
+/* A daily save blocks no user, so it waits for full readiness, which includes a raft quorum. */
 static bool is_worth_waiting(const struct archive_peer *peer)
 {
 	return peer->job->tickets[0] ? !cluster_is_ready(peer->cluster)

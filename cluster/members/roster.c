@@ -14,9 +14,9 @@ struct roster {
 
 static void add_peer(struct roster *roster, const struct peerid *peer)
 {
-	for (size_t at = 0; at < roster->peers->len; at += sizeof(*peer))
-		if (peerid_equal((const void *)(roster->peers->data + at), peer))
-			return;
+	if (peerid_is_among((const void *)roster->peers->data, roster->peers->len / sizeof(*peer),
+			    peer))
+		return;
 	if (buf_append(roster->peers, peer, sizeof(*peer)) < 0)
 		roster->error = -ENOMEM;
 }

@@ -15,7 +15,7 @@ struct cluster;
 
 /* Fills the empty buffer @out with a struct peerid for this peer, which comes first, for each peer
  * that is up or in the raft peerset, and for each member of seen.h. A peer that is connected to no
- * trusted peer also lists those that it tries to reach. Returns 0 or -ENOMEM. */
+ * trusted peer also lists the peers that it tries to reach. Returns 0 or -ENOMEM. */
 int roster_list(struct cluster *cluster, struct buf *out);
 
 /* Returns the free bytes that @peer has published, or -1 if it has no valid metric "freespace". */

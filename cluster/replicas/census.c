@@ -308,10 +308,7 @@ static int start_part(struct census *census)
 {
 	int r = census->cluster->closing ? -ECANCELED : notice_members(census);
 
-	list_each_entry_safe (struct census_waiter, waiter, &census->queued, item) {
-		list_del(&waiter->item);
-		list_add_tail(&census->served, &waiter->item);
-	}
+	list_move_all(&census->queued, &census->served);
 	if (r == 0)
 		r = uv_queue_work(census->cluster->opt.loop, &census->work, run_part, on_part_done);
 	return r;

@@ -3,14 +3,14 @@
  * could get. With it, status/missing knows whose answer it needs (missing.c).
  *
  * The census scans the pinset once, and afterwards reads only the pins that have been added or
- * changed. Which peers are up does not matter to it, unless some pin has too few holders. It works
- * only while somebody has asked, in parts, and in libuv's thread pool.
+ * changed. Which peers are up does not matter to it, unless some pin has too few holders. It runs
+ * only on request. It scans in parts, in libuv's thread pool.
  *
  * Invariants:
  * - A waiter gets a result that covers the pinset as it was after its call.
  * - A result never lacks a holder, or overlooks that pins lack one. It can have too many after pins
  *   were changed or removed, since their former state is unknown. It is then `outdated`.
- * - All waiters share one scan, and a scan continues after its waiters have given up.
+ * - All waiters share one scan, and a scan continues after its waiters have timed out.
  *
  * The functions and callbacks run on the loop's thread. The cluster owns the state.
  */

@@ -2,8 +2,8 @@
  * CLUSTER_MISSING: the text of status/missing. It runs on the loop's thread.
  *
  * Invariant: the text is empty only if this request has accounted for each wanted copy of a current
- * pinset. Whatever it could not establish is a line, and the request does not fail, because scripts
- * take a failed read for an empty file.
+ * pinset. Each check that fails or does not finish adds a line. The request does not fail, because
+ * scripts take a failed read for an empty file.
  *
  * The steps are:
  * 1. This peer lists its own unfinished pins.
