@@ -25,7 +25,7 @@ archive_lib = static_library('archive',
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
   'peer/refill.c', 'peer/delivery.c', 'peer/restore_report.c', 'peer/restore.c',
   # What the peer remembers, the threads, and the interface
-  'last_save.c', 'daily_plan.c', 'runner.c', 'archive.c',
+  'last_save.c', 'daily_plan.c', 'daily_status.c', 'runner.c', 'archive.c',
   dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
 archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc,
   dependencies: [archive_view_dep, archive_disk_dep, cluster_dep, content_dep])
