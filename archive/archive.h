@@ -45,8 +45,7 @@ struct archive_request {
 	/* private */
 	struct archive *archive;
 	struct mbox_msg msg;
-	bool is_daily;       /* It is a step of a daily run. */
-	const char *tickets; /* see struct archive_job_options */
+	bool is_daily; /* It is a step of a daily run. */
 };
 
 /* The running or last job. */

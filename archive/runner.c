@@ -95,7 +95,7 @@ static void work(void *arg)
 	pthread_setname_np(pthread_self(), "archive");
 	r = run_command(&peer, &e);
 	/* With -EINVAL, the path can lead into the mount. */
-	if (r < 0 && r != -EINVAL && job->tickets[0] && !job->is_cancelled)
+	if (r < 0 && r != -EINVAL && job->daily.is_step && !job->is_cancelled)
 		job->findings.is_absent = archive_folder_is_absent(job);
 	archive_job_end(job, r, &e);
 	mbox_post(cluster_options(peer.cluster)->mbox, &worker->ended);
@@ -183,7 +183,7 @@ static void start_job(struct runner *runner, struct archive_request *rq)
 		.line = rq->line.s,
 		.mount_point = rq->mount_point,
 		.spool_folder = only_looks ? cluster->data_folder : find_spool_folder(cluster),
-		.tickets = rq->tickets,
+		.daily = runner->hooks.context(runner->hooks.arg, rq),
 	};
 	struct worker *worker = calloc(1, sizeof(*worker));
 	struct archive_job *job = NULL;

@@ -20,6 +20,8 @@
 struct runner;
 
 struct runner_hooks {
+	/* Returns what the job of @rq, which is about to be created, needs from the daily plan. */
+	struct archive_daily_context (*context)(void *arg, const struct archive_request *rq);
 	/* A job is about to get its worker. */
 	void (*began)(void *arg, const struct archive_request *rq, struct archive_job *job);
 	/* The job of a user has this outcome. If its worker outlasts the answer, and no other job

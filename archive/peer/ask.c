@@ -161,8 +161,8 @@ int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e)
 /* A daily save blocks no user, so it waits for full readiness, which includes a raft quorum. */
 static bool is_worth_waiting(const struct archive_peer *peer)
 {
-	return peer->job->tickets[0] ? !cluster_is_ready(peer->cluster)
-				     : cluster_awaits_announcement(peer->cluster);
+	return peer->job->daily.is_step ? !cluster_is_ready(peer->cluster)
+					: cluster_awaits_announcement(peer->cluster);
 }
 
 int archive_await_pinset(const struct archive_peer *peer, struct err *e)
