@@ -32,7 +32,8 @@ struct archive_options {
 /* Asks for one run of a command. The caller owns it, and keeps it until @done is called. */
 struct archive_request {
 	enum archive_command command;
-	struct path line; /* the path that the user has written; for ARCHIVE_DAILY also "off" */
+	/* The path that the user has written. For ARCHIVE_DAILY, it can be "off" or "off PATH". */
+	struct path line;
 	struct cluster_who who;
 	const char *mount_point; /* the absolute path of this peer's mount, or NULL */
 	struct content *content; /* the tree of files/, or NULL */

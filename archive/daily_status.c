@@ -5,7 +5,10 @@
 
 #include "types/versions/time_name.h"
 #include "util/clock.h"
+#include "util/quote.h"
 #include "util/rfc3339.h"
+
+/* ---- archive/daily ---- */
 
 static const char *describe_step(enum archive_command step)
 {
@@ -24,11 +27,21 @@ static const char *describe_step(enum archive_command step)
 static const char *describe_state(const struct daily_plan *plan, const struct daily_target *target,
 				  int64_t now_ms)
 {
-	if (plan->run.exists && target == &plan->targets[plan->run.target])
-		return describe_step(plan->run.step);
-	if (target->finished_day == last_save_day(now_ms))
-		return target->is_incomplete ? "done for today, but the snapshot is incomplete"
-					     : "done for today";
+	const bool is_running = plan->run.exists && target == &plan->targets[plan->run.target];
+	const bool is_done = target->finished_day == last_save_day(now_ms);
+
+	if (is_done && !target->is_incomplete)
+		return target->must_look || is_running ? "done for today on the disk that was last "
+							 "seen; looking for another one"
+						       : "done for today";
+	if (is_running)
+		return is_done ? "saving what the incomplete snapshot of today lacks"
+			       : describe_step(plan->run.step);
+	if (is_done)
+		return target->outcome == DAILY_ABSENT
+			   ? "done for today, but the snapshot is incomplete; waiting for the disk"
+			   : "done for today, but the snapshot is incomplete; the rest is tried "
+			     "each hour";
 	if (daily_is_resting(plan->rest, now_ms))
 		return "waiting until an hour after your last command in archive/";
 	if (!daily_is_resting(target->rest, now_ms) || target->outcome == DAILY_PASSED)
@@ -44,14 +57,49 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 		   : "waiting to try again within an hour, or at once if you write this path";
 }
 
+static int render_place(const struct daily_target *target, struct buf *out)
+{
+	struct path mount_point;
+	int r;
+
+	if (!target->folder.s[0] || target->mount_length == 0)
+		return 0;
+	quote_line(target->folder.s, strnlen(target->folder.s, target->mount_length), mount_point.s,
+		   sizeof(mount_point.s));
+	r = buf_printf(out, "  mount point: %s\n", mount_point.s);
+	if (r == 0 && target->is_beside_content)
+		r = buf_str(out, "  on the same disk as the content: if that disk fails, this "
+				 "backup is lost too\n");
+	return r;
+}
+
+static int render_others(const struct daily_target *target, const struct last_save *record,
+			 struct buf *out)
+{
+	int r = 0;
+
+	for (size_t i = target->n_others; r == 0 && i-- > 0;) {
+		const struct daily_disk *disk = &target->others[i];
+		char time[RFC3339_LEN + 1] = "none";
+
+		if (disk->complete_ms > 0)
+			rfc3339_format(disk->complete_ms / 1000, time);
+		r = buf_printf(out, "  another disk at this path, last backed up: %s%s\n", time,
+			       last_save_is_damaged(record, target->folder_key, disk->ticket_time)
+				   ? ", in need of repair"
+				   : "");
+	}
+	return r;
+}
+
 static int render_target(const struct daily_plan *plan, const struct daily_target *target,
 			 const struct last_save *record, int64_t now_ms, struct buf *out)
 {
 	char time[RFC3339_LEN + 1] = "none", loss[TIME_NAME_MAX];
 	int r;
 
-	if (target->complete_ms > 0 && !(target->has_counted && target->n_snapshots == 0))
-		rfc3339_format(target->complete_ms / 1000, time);
+	if (target->disk.complete_ms > 0 && !(target->has_counted && target->n_snapshots == 0))
+		rfc3339_format(target->disk.complete_ms / 1000, time);
 	r = buf_printf(out, "%s\n  state: %s\n  last complete backup: %s\n", target->path.s,
 		       describe_state(plan, target, now_ms), time);
 	if (r == 0 && target->has_counted)
@@ -63,10 +111,12 @@ static int render_target(const struct daily_plan *plan, const struct daily_targe
 		r = buf_printf(out, "  last snapshot before a mass loss: %s\n", loss);
 	if (r == 0 && target->failure.code < 0)
 		r = buf_printf(out, "  error: %s\n", target->failure.msg);
-	if (r == 0 && last_save_is_damaged(record, target->folder_key))
+	if (r == 0 && last_save_is_damaged(record, target->folder_key, target->disk.ticket_time))
 		r = buf_str(out, "  damaged: write this path to archive/check, which says what is "
 				 "lost and what helps\n");
-	return r;
+	if (r == 0)
+		r = render_place(target, out);
+	return r < 0 ? r : render_others(target, record, out);
 }
 
 int daily_status_render(const struct daily_plan *plan, const struct last_save *record,
@@ -79,6 +129,8 @@ int daily_status_render(const struct daily_plan *plan, const struct last_save *r
 			r = render_target(plan, &plan->targets[i], record, now_ms, out);
 	return r;
 }
+
+/* ---- problems ---- */
 
 static void report_failure(const struct daily_target *target, struct problems *problems)
 {
@@ -99,6 +151,42 @@ static void report_failure(const struct daily_target *target, struct problems *p
 	problems_set_period(problems, target->failed_ms, target->failed_ms);
 }
 
+/* A dismissal covers all events between its first and its last one. So the event is the deadline,
+ * which for a disk that is not late yet lies after each dismissal. For the disk that was last seen,
+ * each further period is a new event, because its path is still expected to work. */
+static void report_lateness(const struct daily_target *target, const struct daily_disk *disk,
+			    int64_t now_ms, struct problems *problems)
+{
+	const int64_t late_ms = now_ms - daily_deadline_of(target, disk);
+	const bool is_other = disk != &target->disk;
+	const int64_t event_ms =
+	    now_ms - (is_other ? late_ms : late_ms % (LAST_SAVE_LATE_DAYS * LAST_SAVE_DAY_MS));
+
+	if (late_ms <= 0)
+		return;
+	problems_add(
+	    problems, PROBLEM_BACKUP_LATE,
+	    fact_number("days", DAILY_DISK_LATE_DAYS + (uint64_t)(late_ms / LAST_SAVE_DAY_MS)),
+	    fact_flag("daily", true), fact_flag(is_other ? "other_disk" : "one_path", true));
+	if (disk->complete_ms > 0)
+		problems_add_fact(problems,
+				  fact_time("last_complete", disk->complete_ms * NS_PER_MS));
+	problems_set_period(problems, event_ms, event_ms);
+}
+
+static void report_late_disks(const struct daily_plan *plan, int64_t now_ms,
+			      struct problems *problems)
+{
+	for (size_t i = 0; i < plan->n_targets; i++) {
+		const struct daily_target *target = &plan->targets[i];
+
+		if (target->standing == DAILY_ON)
+			report_lateness(target, &target->disk, now_ms, problems);
+		for (size_t other = 0; other < target->n_others; other++)
+			report_lateness(target, &target->others[other], now_ms, problems);
+	}
+}
+
 void daily_status_problems(const struct daily_plan *plan, const struct last_save *record,
 			   int64_t now_ms, const struct dismissals *dismissals,
 			   struct problems *problems)
@@ -107,24 +195,26 @@ void daily_status_problems(const struct daily_plan *plan, const struct last_save
 
 	for (size_t i = 0; i < plan->n_targets; i++) {
 		const struct daily_target *target = &plan->targets[i];
-		const bool is_last_save = target->failed_step == ARCHIVE_SAVE &&
-					  target->failed_ms == record->saves.attempt_ms;
+		const int64_t last_ms = target->disk.complete_ms;
 
 		if (target->standing == DAILY_ON && (since_ms == 0 || target->added_ms < since_ms))
 			since_ms = target->added_ms;
-		if (target->complete_ms > complete_ms)
-			complete_ms = target->complete_ms;
-		if (target->failure.code < 0 && !is_last_save) {
+		if (last_ms > complete_ms)
+			complete_ms = last_ms;
+		if (target->failure.code < 0 && !daily_has_failed_last_save(target, record)) {
 			report_failure(target, problems);
 		} else if (target->n_unfinished >= DAILY_UNFINISHED_MAX) {
 			problems_add(problems, PROBLEM_DAILY_FAILED,
-				     fact_time("time", target->complete_ms * NS_PER_MS),
+				     fact_time("time", last_ms * NS_PER_MS),
 				     fact_number("unfinished", target->n_unfinished));
-			problems_set_period(problems, target->complete_ms, target->complete_ms);
+			problems_set_period(problems, last_ms, last_ms);
 		}
 	}
 	/* The record is lost with the data folder, but the plan is not. */
 	if (record->saves.complete_ms == 0 && complete_ms > since_ms)
 		since_ms = complete_ms;
 	last_save_problems(record, since_ms, now_ms, dismissals, problems);
+	/* If no disk works, one report says so. Its dismissal must not forget any disk. */
+	if (!problems_find(problems, PROBLEM_BACKUP_LATE))
+		report_late_disks(plan, now_ms, problems);
 }

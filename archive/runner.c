@@ -76,8 +76,9 @@ static int run_command(const struct archive_peer *peer, struct err *e)
 	case ARCHIVE_PRUNE:
 		return archive_prune_run(peer->job, e);
 	case ARCHIVE_DAILY:
-	case ARCHIVE_LOOK:
 		return archive_tickets_look(peer->job, e);
+	case ARCHIVE_LOOK:
+		return archive_peer_look(peer, e);
 	case ARCHIVE_COMMAND_NR:
 		break;
 	}

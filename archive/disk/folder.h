@@ -33,8 +33,9 @@ struct archive_folder {
 };
 
 /* Opens the archive of @job. A command that writes deletes the temporary files of earlier runs.
- * It creates packs/ in an empty folder, unless it is a prune or a step of a daily run. Returns 0 or
- * -errno; call archive_folder_close in both cases. */
+ * It creates packs/ in an empty folder, unless it is a prune or a step of a daily run, or the
+ * folder is a daily one whose disk is not mounted. Returns 0 or -errno; call archive_folder_close
+ * in both cases. */
 int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e);
 
 /* Does the first half of archive_folder_open, which checks the path and changes nothing. */

@@ -21,6 +21,9 @@ struct archive_peer {
 /* Adds a snapshot of the pinset and its content to the archive (source.c). */
 int archive_peer_save(const struct archive_peer *peer, struct err *e);
 
+/* Carries out ARCHIVE_LOOK, and finds out whether the archive is beside the content (source.c). */
+int archive_peer_look(const struct archive_peer *peer, struct err *e);
+
 /* Adds the pins of a snapshot that the cluster lacks, and supplies their content (restore.c). */
 int archive_peer_restore(const struct archive_peer *peer, struct err *e);
 

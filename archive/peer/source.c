@@ -1,7 +1,9 @@
-/* The peer as the source of a save (disk/save.h). */
+/* The peer as the source of a save (disk/save.h), and whether it shares a disk with the archive. */
 #include <errno.h>
 #include <stdlib.h>
 
+#include "archive/disk/io.h"
+#include "archive/disk/tickets.h"
 #include "archive/peer/ask.h"
 #include "archive/peer/fetch.h"
 #include "cluster/context/options.h"
@@ -114,6 +116,13 @@ static int is_pinned(void *arg, const struct cid *cid, struct err *e)
 	return r == 0 || r == -ENOENT ? r == 0 : err_sys(e, r, "cannot read the pinset");
 }
 
+/* Gives the folder of Kubo's repository. Returns false if that is unknown. */
+static bool find_content(const struct cluster *cluster, struct path *ret)
+{
+	return tracker_room_folder(cluster_tracker(cluster), ret) ||
+	       kubo_disk_find(cluster_options(cluster)->kubo_config, ret) != KUBO_DISK_NONE;
+}
+
 /* Subvolumes of btrfs and datasets of ZFS are devices of their own, but share their free space. */
 static bool is_on(const char *path, const struct archive_disk *disk)
 {
@@ -131,9 +140,7 @@ static uint64_t reserve(void *arg, const struct archive_disk *disk)
 	const struct cluster *cluster = source->peer->cluster;
 	struct tracker_kubo kubo;
 	struct path folder;
-	const bool has_folder =
-	    tracker_room_folder(cluster_tracker(cluster), &folder) ||
-	    kubo_disk_find(cluster_options(cluster)->kubo_config, &folder) != KUBO_DISK_NONE;
+	const bool has_folder = find_content(cluster, &folder);
 
 	source->shares_disk = source->shares_disk ||
 			      is_on(store_folder(cluster_store(cluster)), disk) ||
@@ -165,4 +172,18 @@ int archive_peer_save(const struct archive_peer *peer, struct err *e)
 		    "a peer that is offline or read-only cannot save an archive; start it "
 		    "normally, or save on another machine");
 	return archive_save_run(peer->job, &source, e);
+}
+
+/* The guess of is_on would take two equal disks with the same files for one. */
+int archive_peer_look(const struct archive_peer *peer, struct err *e)
+{
+	struct archive_findings *findings = &peer->job->findings;
+	struct path content, resolved;
+	const int r = archive_tickets_look(peer->job, e);
+
+	findings->is_beside_content = r == 0 && findings->mount.drive != 0 &&
+				      find_content(peer->cluster, &content) &&
+				      ON_DISK(peer->job, realpath(content.s, resolved.s) != NULL) &&
+				      archive_mount_find(resolved.s).drive == findings->mount.drive;
+	return r;
 }

@@ -3,7 +3,7 @@ archive_fixture = declare_dependency(dependencies: [archive_disk_dep, unit],
 archive_crafted = declare_dependency(dependencies: archive_disk_dep,
   link_with: static_library('archive_crafted', 'crafted.c', dependencies: archive_disk_dep))
 foreach name, link_args : {
-  'check': [], 'folder': [], 'limits': '-Wl,--wrap=path_list', 'older_pins': [], 'prune': [], 'sample': [], 'thinning': [],
+  'check': [], 'folder': [], 'limits': '-Wl,--wrap=path_list', 'mounts': [], 'older_pins': [], 'prune': [], 'sample': [], 'thinning': [],
   'save': '-Wl,--wrap=path_read_at',
 }
   exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [archive_fixture, archive_crafted],

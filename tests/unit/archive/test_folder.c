@@ -34,6 +34,22 @@ ARCHIVE_TEST(a_first_save_needs_a_folder_without_files_of_a_user)
 	fixture_save(f);
 }
 
+ARCHIVE_TEST(no_archive_is_created_in_a_daily_folder_whose_disk_is_not_mounted)
+{
+	struct archive_site *site = &f->daily.sites[ARCHIVE_TARGETS_MAX - 1];
+
+	model_pin_file(f, "file", 1, 100);
+	assert_run(f, ARCHIVE_LOOK, -ENOENT);
+	*site = (struct archive_site){ f->job->findings.folder_key, (uint32_t)strlen(f->folder.s) };
+	assert_run(f, ARCHIVE_SAVE, -ENOENT);
+	assert_run(f, ARCHIVE_DAILY, -ENOENT);
+	assert_non_null(strstr(f->error.msg, f->folder.s));
+	assert_true(path_is_empty(f->folder.s));
+	/* A new disk is mounted where the old one was. */
+	site->mount_length = f->job->findings.mount.length;
+	fixture_save(f);
+}
+
 ARCHIVE_TEST(save_and_prune_refuse_the_path_of_a_snapshot)
 {
 	struct path snapshot;

@@ -266,6 +266,43 @@ ARCHIVE_TEST(a_snapshot_that_lacks_a_block_says_so_and_has_all_the_rest)
 	assert_run(f, ARCHIVE_CHECK, 0);
 }
 
+ARCHIVE_TEST(a_retry_writes_nothing_until_the_missing_content_is_back)
+{
+	struct model_block *work = model_leaf(f, 10);
+	struct file_list packs;
+
+	model_pin(f, work, "work")->reach = FIXTURE_LOST;
+	assert_run(f, ARCHIVE_SAVE, -EIO);
+	packs = fixture_list(f->packs.s, ".car");
+	model_pin_file(f, "photos", 4, 1000);
+	f->daily.is_retry = true;
+	assert_run(f, ARCHIVE_SAVE, -EIO);
+	assert_true(fixture_result_has(f, "missing", "work"));
+	assert_true(fixture_packs_are(f, &packs));
+	assert_int_equal(1, fixture_list(f->folder.s, ".car").n);
+	work->reach = 0;
+	fixture_save(f);
+	assert_int_equal(2, fixture_list(f->folder.s, ".car").n);
+	assert_run(f, ARCHIVE_CHECK, 0);
+}
+
+ARCHIVE_TEST(a_retry_that_stays_incomplete_adds_no_snapshot_but_the_next_one_uses_what_it_has_got)
+{
+	struct model_block *work = model_leaf(f, 10), *film = model_leaf(f, 10);
+
+	model_pin(f, work, "work")->reach = FIXTURE_LOST;
+	assert_run(f, ARCHIVE_SAVE, -EIO);
+	work->reach = 0;
+	model_pin(f, film, "film")->reach = FIXTURE_LOST;
+	f->daily.is_retry = true;
+	assert_run(f, ARCHIVE_SAVE, -EIO);
+	assert_int_equal(1, fixture_list(f->folder.s, ".car").n);
+	work->reach = FIXTURE_LOST;
+	film->reach = 0;
+	f->daily.is_retry = false;
+	fixture_save(f);
+}
+
 ARCHIVE_TEST(an_older_snapshot_may_lack_more_pins_than_a_result_lists)
 {
 	for (unsigned i = 0; i < ARCHIVE_LISTED_MAX + 100; i++)
