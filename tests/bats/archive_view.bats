@@ -84,6 +84,8 @@ facts() {
 	mkdir -p docs/{many,empty}
 	(cd docs && seq -f "many/%0200g" 1200 | xargs touch && ln -s many link && seq 200000 >large)
 	install -m 710 /dev/null "docs/zéro size"
+	truncate -s 16M docs/image
+	echo data | dd of=docs/image bs=1M seek=5 conv=notrunc status=none
 	cp -a docs "$M/files/"
 	for text in one two; do
 		echo '{"name":"same/name"}' >"$M/pins/$(kubo_add "$text").json"
@@ -97,6 +99,11 @@ facts() {
 	view_start "$PINFS" -f -o "archive=$A" "$V"
 	diff <(facts "$M/files") <(facts "old/$first/files")
 	[ "$(cat "old/$first"/files/same%2Fname*)" = "$(cat "$M"/files/same%2Fname*)" ]
+
+	stage "cp --sparse=always restores the holes of an image"
+	cp --sparse=always "old/$first/files/docs/image" image
+	cmp docs/image image
+	[ "$(du -k image | cut -f 1)" -le 2048 ]
 
 	stage "an open file survives a prune, and the removal of its snapshot"
 	exec {kept}<"old/$first/files/docs/large"
