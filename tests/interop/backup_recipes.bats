@@ -131,3 +131,65 @@ rclone_mount() {
 	at alice 'mkdir ~/vault/pinfs; echo ~/vault/pinfs >~/pinfs/archive/daily'
 	vault_works rclone_mount
 }
+
+# --- tar, restic and borg ----------------------------------------------------------------
+
+# command_of PROGRAM: prints the command of the page for that program.
+command_of() {
+	page_open docs/backup.md "With tar, restic or borg"
+	printf '%s\n' "${commands[@]}" | grep -F "&& $1 "
+}
+
+# restores PROGRAM NAME EXPECTED: whether files/ or .files/ in the last backup equals that folder of alice.
+restores() {
+	local -A extract=(
+		[tar]="tar -xf $disks/usb/files.tar"
+		[restic]="restic -r $disks/usb/restic restore --target . latest"
+		[borg]="borg extract $disks/usb/borg::\$(borg list --short --last 1 $disks/usb/borg)"
+	)
+	at alice "cd \$(mktemp -d); ${extract[$1]}; mkdir -p .\$HOME/pinfs/$2; diff -r --no-dereference ~/$3 .\$HOME/pinfs/$2; cd"
+}
+
+# stored: prints the checksums of all backups.
+stored() {
+	find "$disks/usb" -type f -exec sha256sum {} + | sort
+}
+
+@test "tar, restic and borg save the files despite an exclusion of hidden ones, and fail while pinfs is stopped" {
+	local program command before
+	type restic borg >/dev/null || skip "restic and borgbackup are not installed"
+	start_with_files
+	at alice 'cp -a ~/expected ~/visible; mkdir ~/nothing; echo hidden | tee ~/{expected,pinfs/files}/{,photos/}.hidden
+		sync ~/pinfs/files/'
+	at alice "RESTIC_PASSWORD=secret; restic -r $disks/usb/restic init; borg init -e none $disks/usb/borg"
+	for program in tar restic borg; do
+		stage "$program: as printed"
+		command=$(command_of "$program")
+		at alice "$command"
+		restores "$program" files visible
+
+		stage "$program: without the exclusion"
+		command=${command/\{now\}/all} # Borg refuses a second backup within the second of {now}.
+		at alice "shopt -s dotglob; ${command/--exclude \'*\'/}"
+		restores "$program" files expected
+
+		stage "$program: .files, which earlier manuals recommended"
+		command=${command/::all/::dotted} command=${command/files\/\*/.files}
+		at alice "${command/--exclude \'*\'/}"
+		restores "$program" .files expected
+	done
+
+	stage "an exclusion empties the backup of .files"
+	command=$(command_of tar)
+	at alice "${command/files\/\*/.files}"
+	restores tar .files nothing
+
+	stage "pinfs is stopped, and a program has written to the bare mount point"
+	stop alice
+	at alice 'mkdir -p ~/pinfs/files; echo stray >~/pinfs/files/stray'
+	before=$(stored)
+	for program in tar restic borg; do
+		run -1 at alice "$(command_of "$program")"
+	done
+	[ "$(stored)" = "$before" ]
+}
