@@ -10,8 +10,9 @@ endforeach
 test('archive', executable('test_archive_sim', 'asim_disk.c', 'sim_clock.c', 'test_archive_sim.c',
   dependencies: [archive_fixture, uv], link_args: archive_link),
   suite: long_sim, protocol: 'tap', env: test_env, timeout: 300)
-test('daily', executable('test_daily_sim', 'sim_clock.c', 'test_daily_sim.c', dependencies: [archive_fixture, archive_dep, uv],
-  link_args: '-Wl,--wrap=fsync,--wrap=rename,--wrap=unlink'),
+test('daily', executable('test_daily_sim', 'daily_judge.c', 'sim_clock.c', 'test_daily_sim.c',
+  dependencies: [archive_fixture, archive_dep, uv],
+  link_args: '-Wl,--wrap=fsync,--wrap=rename,--wrap=unlink,--wrap=path_write_all,--wrap=archive_mount_find'),
   suite: long_sim, protocol: 'tap', env: test_env, timeout: 300)
 test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c', 'sim_ops.c',
   'sim_oracle.c', 'sim_replica.c', 'sim_stranger.c', 'test_crdt_sim.c',
