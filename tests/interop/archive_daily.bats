@@ -55,6 +55,12 @@ is_done() {
 	compgen -G "${1:-$A}/${today}T*.car" && grep -Fx -A 1 "${1:-$A}" "$M/archive/daily" | grep "done for today"
 }
 
+# has_retried_at HOUR: whether a retry has ended in that hour without a snapshot.
+has_retried_at() {
+	jq -e --arg hour "T$1:" '.state == "incomplete" and .snapshot == null and (.started | contains($hour))' \
+		"$M/archive/result" && daily_says "tried each hour"
+}
+
 # reported KIND [FILTER]: whether there is such a problem, with such facts.
 reported() {
 	jq -e "any(.kind == \"$1\" and (.facts | ${2:-true}))" "$M/health/problems.json"
@@ -195,10 +201,68 @@ relink() {
 	reported save_failed '.daily and .incomplete and .pins_missing == 1'
 	grep "remove no old snapshots.*'lost film'.*archive/heal" "$M/health/problems"
 	daily_says incomplete
+
+	stage "a retry adds nothing while the content is missing, and does not undo a dismissal"
+	wait_for 60 has_retried_at 12
+	echo save_failed >"$M/health/dismiss"
+	set_day 0 3900
+	wait_for 60 has_retried_at 13
+	[ "$(archive_snapshots "$A" | wc -l)" = 1 ]
+	is_calm
+
+	stage "a retry adds a complete snapshot on the same day, and keeps the incomplete one"
 	rm "$pin"
-	set_day 1
+	set_day 0 7800
+	wait_for 60 daily_says "done for today$"
+	[ "$(archive_snapshots "$A" | wc -l)" = 2 ]
+	compgen -G "$A/${today}T14*Z.car"
+	[ "$(archive_value command)" = prune ]
+	is_calm
+}
+
+@test "a path that is gone is late after 45 days although another one works, until off names it" {
+	local nas
+	nas=$(archive_folder "secret nas")
+	start
+	write_note one
+	archive_do daily "$A"
+	archive_do daily "$nas"
+	wait_for 20 is_done
+	wait_for 20 is_done "$nas"
+	hide "$nas"
+	set_day 44
 	wait_for 20 is_done
 	is_calm
+	set_day 46
+	wait_for 20 is_done
+	reported backup_late '.one_path and .days >= 45'
+	daily_says "last complete backup: $(jq -r '.[].facts.last_complete | strings[:19]' "$M/health/problems.json")"
+	fails grep secret "$M/health/problems"
+	refused "No such file" archive_do daily "off $nas/typo"
+	archive_do daily "OFF  $nas/"
+	is_calm
+	fails daily_says "secret nas"
+	set_day 47
+	wait_for 20 is_done
+}
+
+@test "the plan and the archive of 0.4.0 continue, and 0.4.0 can use them again" {
+	local day releases
+	skip_without_release 9f3f00cb
+	releases=("$(troubled "$(release_program 9f3f00cb)")" "$program")
+	for day in 0 1 2 3 4; do
+		set_day "$day"
+		program=${releases[day % 2]} start
+		write_note "$(seq 5000) $day"
+		[ "$day" != 0 ] || archive_do daily "$A"
+		wait_for 30 is_done
+		daily_says "last complete backup: $today"
+		daily_says "snapshots: $((day + 1))$"
+		fails daily_says "another disk"
+		archive_do check "$A"
+		is_calm
+		pinfs_stop "$M"
+	done
 }
 
 @test "damage stays reported after a restart and a save, until a check or a prune passes" {
