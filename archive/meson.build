@@ -4,7 +4,8 @@ archive_disk_lib = static_library('archive_disk',
   'job.c',
   # The files of an archive
   'disk/io.c', 'disk/pack_format.c', 'disk/block_table.c', 'disk/pack_window.c', 'disk/packs.c', 'disk/pack_writer.c', 'disk/proof.c',
-  'disk/mounts.c', 'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c', 'disk/older_pins.c',
+  'disk/mounts.c', 'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c',
+  'disk/present_pins.c', 'disk/older_pins.c',
   # The commands that need only those
   'disk/survey.c', 'disk/tickets.c', 'disk/thinning.c', 'disk/check.c', 'disk/prune.c', 'disk/save.c',
   dependencies: [types_dep, jansson, threads], include_directories: root_inc)

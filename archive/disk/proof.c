@@ -16,6 +16,8 @@ struct item {
 struct proof {
 	struct packs *packs;
 	enum proof_method method;
+	unsigned visited, proven; /* the marks for a block that is reached, and for a whole tree */
+	unsigned skipped;         /* A block with one of these marks is not entered. */
 	uint64_t n_failures; /* how often a link has led to a missing block or an incomplete tree */
 	struct spool stack;
 	struct packed_block block;
@@ -78,15 +80,17 @@ static int visit(struct proof *proof, const struct cid *cid, struct err *e)
 	bool is_listed;
 	int r;
 
+	if (marks & proof->skipped)
+		return 0;
 	/* This also ends a cycle, which blocks with an unknown hash function could form. */
-	if (marks & PACK_MARK_VISITED) {
-		proof->n_failures += !(marks & PACK_MARK_PROVEN);
+	if (marks & proof->visited) {
+		proof->n_failures += !(marks & proof->proven);
 		return 0;
 	}
 	is_listed = packs_find(packs, cid, &facts);
 	if (is_listed && !facts.has_links && proof->method != PROOF_HASHING)
-		return packs_mark(packs, cid, PACK_MARK_VISITED | PACK_MARK_PROVEN, e);
-	r = packs_mark(packs, cid, PACK_MARK_VISITED, e);
+		return packs_mark(packs, cid, proof->visited | proof->proven, e);
+	r = packs_mark(packs, cid, proof->visited, e);
 	if (r == 0 && (is_listed || proof->method != PROOF_WITHOUT_DAMAGED))
 		r = packs_read(packs, cid, &proof->block, e);
 	if (r <= 0) {
@@ -98,25 +102,44 @@ static int visit(struct proof *proof, const struct cid *cid, struct err *e)
 	return push_links(proof, cid, e);
 }
 
+static int walk(struct proof *proof, const struct cid *root, struct err *e)
+{
+	struct item item;
+	struct cid cid;
+	int r;
+
+	proof->stack.folder = proof->packs->job->spool_folder.s;
+	r = visit(proof, root, e);
+	while (r == 0 && proof->stack.len > 0) {
+		pop(&proof->stack, &cid, &item);
+		if (!item.is_end)
+			r = visit(proof, &cid, e);
+		else if (item.n_failures == proof->n_failures)
+			r = packs_mark(proof->packs, &cid, proof->proven, e);
+	}
+	spool_deinit(&proof->stack);
+	packed_block_deinit(&proof->block);
+	return r < 0 ? r : proof->n_failures == 0;
+}
+
 int proof_tree(struct packs *packs, const struct cid *root, enum proof_method method, struct err *e)
 {
 	struct proof proof = { .packs = packs,
 			       .method = method,
-			       .stack.folder = packs->job->spool_folder.s };
-	int r = visit(&proof, root, e);
-	struct item item;
-	struct cid cid;
+			       .visited = PACK_MARK_VISITED,
+			       .proven = PACK_MARK_PROVEN };
 
-	while (r == 0 && proof.stack.len > 0) {
-		pop(&proof.stack, &cid, &item);
-		if (!item.is_end)
-			r = visit(&proof, &cid, e);
-		else if (item.n_failures == proof.n_failures)
-			r = packs_mark(packs, &cid, PACK_MARK_PROVEN, e);
-	}
-	spool_deinit(&proof.stack);
-	packed_block_deinit(&proof.block);
-	return r < 0 ? r : proof.n_failures == 0;
+	return walk(&proof, root, e);
+}
+
+int proof_mark_tree(struct packs *packs, const struct cid *root, unsigned mark, unsigned skipped,
+		    struct err *e)
+{
+	struct proof proof = {
+		.packs = packs, .method = PROOF_QUICK, .visited = mark, .skipped = mark | skipped
+	};
+
+	return walk(&proof, root, e);
 }
 
 void proof_forget_failures(struct packs *packs)

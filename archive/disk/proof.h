@@ -24,5 +24,11 @@ enum proof_method {
 int proof_tree(struct packs *packs, const struct cid *root, enum proof_method method,
 	       struct err *e);
 
+/* Walks the tree @root like a quick proof, but gives @mark to its blocks, and no other mark. It
+ * does not enter a block that has @mark already, or one of the marks @skipped. Returns 1 if the
+ * archive has each block that it has entered, 0 if not, or -errno. */
+int proof_mark_tree(struct packs *packs, const struct cid *root, unsigned mark, unsigned skipped,
+		    struct err *e);
+
 /* Forgets which trees were incomplete, because blocks were added. */
 void proof_forget_failures(struct packs *packs);
