@@ -114,6 +114,18 @@ view_has_docs() {
 	[ ! -e "$M/run" ]
 }
 
+@test "a restore does not miss a folder that was renamed or moved, and has changed since" {
+	make_folders photos letters home removed
+	archive_do save "$A"
+	mv "$F/photos" "$F/pictures"
+	mv "$F/letters" "$F/home/"
+	echo new >"$F/pictures/new"
+	rm -r "${F:?}/removed"
+	archive_do save "$A"
+	archive_do restore "$A"
+	report .facts | jq -e '.older == ["removed"]'
+}
+
 @test "a report of many missing folders gives the command for their whole snapshot" {
 	make_folders {1..7}
 	archive_do save "$A"

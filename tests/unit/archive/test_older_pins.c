@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include "archive/disk/older_pins.h"
+#include "archive/disk/packs_internal.h"
 #include "tests/unit/archive/archive_fixture.h"
+#include "util/container.h"
 
 #define RECURSIVE ",\"max_depth\":-1"
 #define EXPIRED RECURSIVE ",\"expire_at\":\"2027-01-03T01:00:00Z\""
@@ -14,8 +16,8 @@
 /* A search, in a cluster that has the pins of the fixture's dump. */
 struct search {
 	struct fixture *f;
-	int error;    /* Unless it is 0, each question fails with it. */
-	bool cancels; /* The first question cancels the job. */
+	int error;          /* Unless it is 0, each question fails with it. */
+	unsigned cancel_at; /* The question with this number cancels the job. */
 	unsigned n_questions;
 	struct older_pins found;
 	char named[512], unnamed[512], unread[NAME_MAX + 1]; /* @found as texts */
@@ -27,8 +29,7 @@ static int ask(struct search *search, const char *member)
 	const struct buf *dump = &search->f->dump;
 	const char *at = memmem(dump->data, dump->len, member, strlen(member));
 
-	search->n_questions++;
-	if (search->cancels)
+	if (++search->n_questions == search->cancel_at)
 		archive_job_cancel(search->f->job, &(struct err){ .code = -EINTR, .msg = "stop" });
 	if (search->error < 0 || !at)
 		return search->error;
@@ -69,11 +70,15 @@ static int run(struct search *search)
 	struct fixture *f = search->f;
 	struct archive_snapshot snapshot;
 	struct archive_folder folder;
+	struct block_row *row;
 	int r;
 
 	assert_int_equal(0, fixture_begin(f, ARCHIVE_RESTORE, NULL));
 	assert_int_equal(0, archive_folder_open(&folder, f->job, NULL));
 	assert_int_equal(0, archive_snapshot_open_chosen(&snapshot, &folder, NULL));
+	/* The delivery of a restore leaves marks behind. */
+	for (size_t i = 0; (row = block_table_at(&folder.packs->table, i)); i++)
+		row->marks = (uint8_t) ~(PACK_MARK_COMMAND - 1);
 	r = older_pins_find(&snapshot, &cluster, &search->found, &f->error);
 	describe(&search->found.named, search->named, sizeof(search->named));
 	describe(&search->found.unnamed, search->unnamed, sizeof(search->unnamed));
@@ -316,11 +321,174 @@ ARCHIVE_TEST(only_a_cancellation_fails_the_search)
 {
 	const struct path snapshot = save_only(f, "lost");
 	struct search failing = { .f = f, .error = -EUCLEAN },
-		      cancelled = { .f = f, .cancels = true };
+		      cancelled = { .f = f, .cancel_at = 1 };
 
 	save_only(f, "kept");
 	assert_int_equal(0, run(&failing));
 	assert_string_equal("", failing.named);
 	assert_string_equal(strrchr(snapshot.s, '/') + 1, failing.unread);
 	assert_int_equal(-EINTR, run(&cancelled));
+}
+
+/* ---- folders that were renamed or moved ---- */
+
+#define WRITER "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN"
+#define FILE_BYTES 1000
+
+static struct model_block *folder_of(struct fixture *f, struct model_block *first,
+				     struct model_block *second)
+{
+	return model_parent(f, CODEC_DAG_PB, (struct model_block *[]){ first, second }, 2);
+}
+
+static struct model_block *new_file(struct fixture *f)
+{
+	return model_leaf(f, FILE_BYTES);
+}
+
+/* Pins @block as files/ does, and returns it. */
+static struct model_block *pin_folder(struct fixture *f, struct model_block *block,
+				      const char *name)
+{
+	char members[CID_TEXT_MAX + 128];
+
+	snprintf(members, sizeof(members),
+		 RECURSIVE ",\"metadata\":{\"pinfs.cid\":\"%s\",\"pinfs.writer\":\"" WRITER "\"}",
+		 cid_text(&block->cid).s);
+	model_pin_with(f, &block->cid, name, members);
+	return block;
+}
+
+static struct model_block *new_folder(struct fixture *f, const char *name)
+{
+	return pin_folder(f, folder_of(f, new_file(f), new_file(f)), name);
+}
+
+/* Returns another folder with the two files of @folder, and pins nothing. */
+static struct model_block *changed(struct fixture *f, const struct model_block *folder)
+{
+	return folder_of(f, model_child(f, folder, 0), model_child(f, folder, 1));
+}
+
+/* Saves, and removes all pins. */
+static struct path save_and_clear(struct fixture *f)
+{
+	const struct path snapshot = fixture_save(f);
+
+	buf_reset(&f->dump);
+	return snapshot;
+}
+
+static struct search save_and_search(struct fixture *f)
+{
+	fixture_save(f);
+	return search_in(f);
+}
+
+ARCHIVE_TEST(a_folder_that_was_renamed_and_changed_is_not_lacking_but_a_removed_one_beside_it_is)
+{
+	const struct model_block *photos;
+	struct search search;
+
+	new_folder(f, "removed");
+	photos = new_folder(f, "photos");
+	new_folder(f, "removed too");
+	save_and_clear(f);
+	pin_folder(f, changed(f, photos), "pictures");
+	search = save_and_search(f);
+	assert_string_equal("removed@0 removed too@0 ", search.named);
+	assert_string_equal("", search.unread);
+}
+
+ARCHIVE_TEST(a_folder_that_was_moved_into_another_or_split_is_not_lacking)
+{
+	struct model_block *moved = new_folder(f, "moved"), *split = new_folder(f, "split");
+
+	save_and_clear(f);
+	pin_folder(f, folder_of(f, moved, model_child(f, split, 0)), "home");
+	pin_folder(f, folder_of(f, new_file(f), model_child(f, split, 1)), "work");
+	assert_string_equal("", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(a_folder_is_lacking_if_less_than_nine_tenths_of_its_bytes_are_restored)
+{
+	struct model_block *enough = model_leaf(f, 900), *too_little = model_leaf(f, 899);
+
+	pin_folder(f, folder_of(f, enough, model_leaf(f, 100)), "enough");
+	pin_folder(f, folder_of(f, too_little, model_leaf(f, 101)), "too little");
+	save_and_clear(f);
+	pin_folder(f, folder_of(f, enough, too_little), "rest");
+	assert_string_equal("too little@0 ", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(a_folder_is_lacking_if_only_an_earlier_version_or_an_expired_pin_has_its_content)
+{
+	const struct model_block *first = new_folder(f, "first"), *second = new_folder(f, "second");
+
+	save_and_clear(f);
+	model_pin_with(f, &changed(f, first)->cid, "earlier", EARLIER);
+	model_pin_with(f, &changed(f, second)->cid, "expired", EXPIRED);
+	assert_string_equal("first@0 second@0 ", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(a_pin_that_is_no_folder_of_files_is_lacking_although_its_content_is_restored)
+{
+	struct model_block *site = model_pin_file(f, "site", 2, FILE_BYTES);
+
+	save_and_clear(f);
+	pin_folder(f, folder_of(f, site, new_file(f)), "home");
+	assert_string_equal("site@0 ", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(a_renamed_folder_does_not_hide_another_pin_with_its_old_name)
+{
+	const struct model_block *renamed = new_folder(f, "shared");
+
+	pin(f, "shared");
+	save_and_clear(f);
+	pin_folder(f, changed(f, renamed), "new name");
+	assert_string_equal("shared@0 ", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(only_32_renamed_folders_are_compared_and_folders_that_have_kept_their_names_are_not)
+{
+	const struct model_block *folders[2 * (OLDER_PINS_COMPARED + 2)];
+	char name[32];
+
+	for (unsigned i = 0; i < ARRAY_LEN(folders); i++) {
+		snprintf(name, sizeof(name), "old %u", i);
+		folders[i] = new_folder(f, name);
+	}
+	save_and_clear(f);
+	for (unsigned i = 0; i < ARRAY_LEN(folders); i++) {
+		snprintf(name, sizeof(name), "%s %u", i % 2 ? "new" : "old", i);
+		pin_folder(f, changed(f, folders[i]), name);
+	}
+	assert_string_equal("old 65@0 old 67@0 ", save_and_search(f).named);
+}
+
+ARCHIVE_TEST(a_renamed_folder_is_lacking_if_damage_hides_a_part_of_its_old_content)
+{
+	struct model_block *kept = new_file(f), *hidden = folder_of(f, new_file(f), new_file(f));
+
+	pin_folder(f, folder_of(f, kept, hidden), "photos");
+	save_and_clear(f);
+	pin_folder(f, folder_of(f, kept, new_file(f)), "pictures");
+	fixture_save(f);
+	fixture_rot(f, &hidden->data);
+	assert_string_equal("photos@0 ", search_in(f).named);
+}
+
+ARCHIVE_TEST(a_cancellation_ends_the_comparison_of_a_renamed_folder)
+{
+	const struct model_block *photos = new_folder(f, "photos");
+	const struct path snapshot = save_and_clear(f);
+	struct search search = { .f = f, .cancel_at = 2 };
+
+	pin_folder(f, changed(f, photos), "pictures");
+	fixture_save(f);
+	assert_int_equal(-EINTR, run(&search));
+	/* As after any other error, the folder does not count as restored. */
+	assert_string_equal("photos@0 ", search.named);
+	assert_string_equal(strrchr(snapshot.s, '/') + 1, search.unread);
 }
