@@ -100,7 +100,7 @@ row_print() {
 	local -a columns=()
 	for size in "$(calc "$scale / 10")" "$scale"; do
 		say "$1, scale $(short "$size")"
-		turn_run $((600 + $(scaled 1200))) 1 "row_$1" {progress}>&2
+		turn_run $((600 + $(scaled 2400))) 1 "row_$1" {progress}>&2
 		exec {progress}>&-
 		rm -rf "$work/tmpfs/size-$size"
 		[ -z "$turn_failed" ] || return 0
