@@ -146,6 +146,27 @@ void judge_removals(struct known_disk *disk, bool may_remove)
 			months < THINNING_MONTHS ? months : THINNING_MONTHS, months);
 }
 
+/* Returns how many snapshots of the last days are not the first complete one of their day, as after
+ * a second visit of their disk. */
+static unsigned count_repeats(const struct known_disk *disk)
+{
+	const struct snapshot *later = NULL;
+	unsigned n_days = 0, n_repeats = 0;
+
+	for (size_t i = disk->n_snapshots; i-- > 0 && n_days <= THINNING_DAYS;) {
+		const struct snapshot *snapshot = &disk->snapshots[i];
+
+		if (!counts(snapshot) || is_misdated(snapshot->time))
+			continue;
+		if (later && later->time / DAY_S == snapshot->time / DAY_S)
+			n_repeats++;
+		else
+			n_days++;
+		later = snapshot;
+	}
+	return n_repeats;
+}
+
 void judge_rest(const struct known_disk *disk, const struct archive_findings *findings)
 {
 	unsigned n_present = 0, n_complete = 0, n_by_hand = 0, n_misdated = 0;
@@ -164,7 +185,7 @@ void judge_rest(const struct known_disk *disk, const struct archive_findings *fi
 	assert_in_range(findings->n_kept, n_by_hand, disk->n_excuses);
 	assert_in_range(n_complete, 1,
 			THINNING_DAYS + THINNING_MONTHS + findings->n_kept - n_by_hand +
-			    n_misdated);
+			    n_misdated + count_repeats(disk));
 }
 
 /* ---- late disks ---- */
