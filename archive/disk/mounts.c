@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 
 #include "types/hash.h"
@@ -55,6 +56,20 @@ static uint64_t read_medium(dev_t device)
 	return medium;
 }
 
+/* Returns the device of the mount in @line, where the table gives the number @listed. For btrfs,
+ * that number belongs to no disk, and only the source names one. */
+static dev_t device_of(const char *line, dev_t listed)
+{
+	const char *type = strstr(line, " - btrfs /dev/");
+	char source[256];
+	struct stat st;
+
+	if (type && sscanf(type, " - btrfs %255s", source) == 1 && stat(source, &st) == 0 &&
+	    S_ISBLK(st.st_mode))
+		return st.st_rdev;
+	return listed;
+}
+
 static uint64_t key_of(const char *line)
 {
 	uint8_t hash[KEY_HASH_BYTES];
@@ -84,8 +99,9 @@ struct archive_mount archive_mount_find_in(FILE *table, const char *path)
 		sscanf(line, "%*s %*s %u:%u %*s %n", &major, &minor, &at);
 		length = at > 0 ? match_mount_point(line + at, path) : 0;
 		if (length >= mount.length)
-			mount =
-			    (struct archive_mount){ key_of(line), makedev(major, minor), length };
+			mount = (struct archive_mount){ key_of(line),
+							device_of(line, makedev(major, minor)),
+							length };
 	}
 	free(line);
 	if (!feof(table))

@@ -1,6 +1,6 @@
 /*
- * Finds the mount on which a path lies. It reads only the kernel's tables, and never the path. So
- * it neither wakes a disk nor waits for one, and any thread may call it.
+ * Finds the mount on which a path lies. It reads only the kernel's tables and /dev, and never the
+ * path. So it neither wakes a disk nor waits for one, and any thread may call it.
  */
 #pragma once
 

@@ -196,6 +196,24 @@ has_not_looked() {
 	is_calm
 }
 
+@test "a swap of two disks with btrfs is noticed, although the mount table has no number of their device" {
+	local disk
+	type mkfs.btrfs >/dev/null || skip "btrfs-progs is not installed"
+	grep -qw btrfs /proc/filesystems || skip "this kernel has not loaded btrfs"
+	begin
+	install -d -o user empty/pinfs
+	for disk in home office; do
+		truncate -s 128M "$disk.image"
+		mkfs.btrfs -q --rootdir empty "$disk.image"
+	done
+	plug home
+	chown user "$A"
+	archive_do daily "$A"
+	wait_for 20 has_snapshots 1
+	swap office
+	wait_for 20 daily_says "looking for another one" # That disk has no archive yet.
+}
+
 @test "no archive begins in the bare mount point of a daily disk, until its backups are turned off" {
 	local command
 	begin
