@@ -95,9 +95,11 @@ static void work(void *arg)
 
 	pthread_setname_np(pthread_self(), "archive");
 	r = run_command(&peer, &e);
-	/* With -EINVAL, the path can lead into the mount. */
+	/* With -EINVAL, the path can lead into the mount. With -ENODEV, an automount has just
+	 * failed, and must not be tried again. */
 	if (r < 0 && r != -EINVAL && job->daily.is_step && !job->is_cancelled)
-		job->findings.is_absent = archive_folder_is_absent(job);
+		job->findings.is_absent =
+		    (r == -ENODEV && job->command == ARCHIVE_LOOK) || archive_folder_is_absent(job);
 	archive_job_end(job, r, &e);
 	mbox_post(cluster_options(peer.cluster)->mbox, &worker->ended);
 }

@@ -28,11 +28,14 @@
 	})
 
 /* Works like ON_DISK for a call that may be repeated, and does that once after a failure. A network
- * disk often notices a lost connection only by a failing call, and then reconnects. */
+ * disk often notices a lost connection only by a failing call, and then reconnects. ENODEV comes
+ * from a failed automount, which systemd turns off after five attempts within ten seconds. */
 #define ON_DISK_RETRYING(job, call)                                                                \
 	({                                                                                         \
 		const int first_ = ON_DISK(job, call);                                             \
-		first_ == -EIO || archive_io_is_outage(first_) ? ON_DISK(job, call) : first_;      \
+		first_ == -EIO || (archive_io_is_outage(first_) && first_ != -ENODEV)              \
+		    ? ON_DISK(job, call)                                                           \
+		    : first_;                                                                      \
 	})
 
 /* A pack or a snapshot that is being read. */

@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <sys/syscall.h>
 
+#include "archive/disk/io.h"
 #include "archive/disk/snapshot.h"
 #include "tests/lib/folder.h"
 #include "tests/unit/archive/archive_fixture.h"
@@ -128,6 +129,22 @@ ARCHIVE_TEST(a_command_runs_without_the_lock_only_if_the_file_system_has_no_lock
 	assert_int_equal(-EHOSTDOWN, prune_with_lock_error(f, EHOSTDOWN));
 	assert_int_equal(0, prune_with_lock_error(f, ENOLCK));
 	assert_int_equal(0, prune_with_lock_error(f, EOPNOTSUPP));
+}
+
+static int count_attempts(struct fixture *f, int error)
+{
+	int n = 0;
+
+	assert_int_equal(-error, ON_DISK_RETRYING(f->job, (n++, -error)));
+	return n;
+}
+
+ARCHIVE_TEST(a_lost_connection_is_tried_again_but_not_a_failed_automount)
+{
+	model_pin_file(f, "file", 1, 100);
+	fixture_save(f);
+	assert_int_equal(2, count_attempts(f, ESTALE));
+	assert_int_equal(1, count_attempts(f, ENODEV));
 }
 
 ARCHIVE_TEST(restores_share_the_lock_and_other_commands_need_it_alone)
