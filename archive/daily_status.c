@@ -10,9 +10,12 @@
 
 /* ---- archive/daily ---- */
 
-static const char *describe_step(enum archive_command step)
+static const char *describe_step(const struct daily_run *run)
 {
-	switch (step) {
+	if (run->makes_room)
+		return "freeing the space that no snapshot needs; archive/result shows the "
+		       "progress";
+	switch (run->step) {
 	case ARCHIVE_SAVE:
 		return "saving; archive/result shows the progress";
 	case ARCHIVE_CHECK:
@@ -35,8 +38,9 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 							 "seen; looking for another one"
 						       : "done for today";
 	if (is_running)
-		return is_done ? "saving what the incomplete snapshot of today lacks"
-			       : describe_step(plan->run.step);
+		return is_done && !plan->run.makes_room
+			   ? "saving what the incomplete snapshot of today lacks"
+			   : describe_step(&plan->run);
 	if (is_done)
 		return target->outcome == DAILY_ABSENT
 			   ? "done for today, but the snapshot is incomplete; waiting for the disk"
