@@ -8,6 +8,8 @@
 #include "util/quote.h"
 #include "util/rfc3339.h"
 
+#define NEW_DISK_HINT "; on a new disk, create this folder, and write its path once more"
+
 /* ---- archive/daily ---- */
 
 static const char *describe_step(const struct daily_run *run)
@@ -33,6 +35,9 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 	const bool is_running = plan->run.exists && target == &plan->targets[plan->run.target];
 	const bool is_done = target->finished_day == last_save_day(now_ms);
 
+	if (is_done && !target->is_incomplete && target->outcome == DAILY_ABSENT)
+		return "done for today on the disk that was last seen; looking for another "
+		       "one" NEW_DISK_HINT;
 	if (is_done && !target->is_incomplete)
 		return target->must_look || is_running ? "done for today on the disk that was last "
 							 "seen; looking for another one"
@@ -52,8 +57,7 @@ static const char *describe_state(const struct daily_plan *plan, const struct da
 		return "due; it begins when this peer has pins, has caught up, and runs no other "
 		       "backup";
 	if (target->outcome == DAILY_ABSENT)
-		return "waiting for the disk; on a new disk, create this folder, and write its "
-		       "path once more";
+		return "waiting for the disk; connect and mount it" NEW_DISK_HINT;
 	if (target->outcome == DAILY_DEFERRED)
 		return "waiting, since the archive is in use or its disk does not answer";
 	return target->rest.until_ms == INT64_MAX
