@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 # Daily backups, and the problems of backups, on a peer whose date jumps. test_daily_sim.c has the retention.
 # bats file_tags=asan,tsan
-# shellcheck disable=SC2016,SC2154 # inner shells expand their arguments; what the libraries set
+# shellcheck disable=SC2016,SC2034,SC2154 # inner shells expand their arguments; what the libraries use and set
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/trouble
+load lib/daily
 
 setup_file() {
 	journey_begin
@@ -31,12 +32,6 @@ teardown() {
 	[ ! -e "$M.pid" ] || pinfs_stop "$M"
 }
 
-# set_day DAYS [SECONDS]: sets the peer's date, which is then $today.
-set_day() {
-	disturb 1 $((noon + $1 * 86400 + ${2:-0})) 0
-	today=$(date -ud "$((noon + $1 * 86400)) seconds" +%F)
-}
-
 start() {
 	PINFS=$program pinfs_start "$M" "$C"
 }
@@ -44,10 +39,6 @@ start() {
 write_note() {
 	echo "$1" >"$M/files/note"
 	sync "$M/files/"
-}
-
-daily_says() {
-	grep -q "$1" "$M/archive/daily"
 }
 
 # is_done [FOLDER]: whether the folder has a snapshot of today, and no run goes on.
@@ -59,15 +50,6 @@ is_done() {
 has_retried_at() {
 	jq -e --arg hour "T$1:" '.state == "incomplete" and .snapshot == null and (.started | contains($hour))' \
 		"$M/archive/result" && daily_says "tried each hour"
-}
-
-# reported KIND [FILTER]: whether there is such a problem, with such facts.
-reported() {
-	jq -e "any(.kind == \"$1\" and (.facts | ${2:-true}))" "$M/health/problems.json"
-}
-
-is_calm() {
-	! grep -iE 'backup|archive' "$M/health/problems"
 }
 
 # hide FOLDER, show FOLDER: leave only the mount point of a disk, and bring the disk back.

@@ -2,10 +2,11 @@
 # The daily backups of an ordinary user go to ext4 images, which are swapped, damaged, filled and automounted.
 # If the kernel lacks autofs, tests/bats/run-in-guest.sh runs the tests of automounts.
 # bats file_tags=root
-# shellcheck disable=SC2030,SC2031,SC2154 # setup sets $A for each test; what the libraries set
+# shellcheck disable=SC2030,SC2031,SC2034,SC2154 # setup sets $A for each test; what the libraries use and set
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/trouble
+load lib/daily
 
 # Kubo runs as the user too. A peer that cannot read the repository would sync all file systems for each pin.
 setup_file() {
@@ -51,12 +52,6 @@ teardown() {
 	return "$status"
 }
 
-# set_day DAYS [SECONDS]: sets the peer's date, which is then $today.
-set_day() {
-	disturb 1 $((noon + $1 * 86400 + ${2:-0})) 0
-	today=$(date -ud "$((noon + $1 * 86400)) seconds" +%F)
-}
-
 # begin: starts a new peer that has one file.
 begin() {
 	rm -rf "$C" "$M.log"
@@ -98,10 +93,6 @@ swap() {
 	kill -CONT "$(pid_of "$M")"
 }
 
-daily_says() {
-	grep -q "$1" "$M/archive/daily"
-}
-
 # is_done: whether the disk that was last seen has a backup of today, and no run is due. It does not touch the disk.
 is_done() {
 	[[ $(<"$M/archive/daily") == *$'state: done for today\n  last complete backup: '"$today"* ]]
@@ -115,15 +106,6 @@ has_snapshots() {
 # is_saved: whether the mounted disk has a snapshot of today, and its run has ended.
 is_saved() {
 	compgen -G "$A/${today}T*Z.car" && is_done
-}
-
-# reported KIND [FILTER]: whether there is such a problem, with such facts.
-reported() {
-	jq -e "any(.kind == \"$1\" and (.facts | ${2:-true}))" "$M/health/problems.json"
-}
-
-is_calm() {
-	! grep -iE 'backup|archive' "$M/health/problems"
 }
 
 # has_not_looked: whether the lock file, which each look creates, is still missing. The read keeps the peer from
@@ -357,7 +339,7 @@ back_up_to_automount() {
 	start
 	stays 3 is_idle "$count"
 
-	stage "a swapped disk gets its snapshot when somebody enters the folder"
+	stage "a swapped disk gets its snapshot when another program opens the folder"
 	automount_connect office
 	exec {inside}<"$A"
 	wait_for 30 is_saved

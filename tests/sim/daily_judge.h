@@ -10,7 +10,8 @@
 #define DAYS 800
 #define DAY_S 86400
 #define SNAPSHOTS_MAX (3 * DAYS)
-/* Without a battery, a clock begins anew. Or somebody mistypes the year. Both are midnights. */
+/* The two wrong dates are midnights. A clock without a battery restarts in 1970, and a mistyped
+ * year can lie in the future. */
 #define PAST_DATE 0
 #define FUTURE_DATE ((FIXTURE_START / DAY_S + 3650LL) * DAY_S)
 

@@ -213,7 +213,7 @@ static bool is_working(const struct machine *machine)
 	       !node_of(machine)->is_blocked;
 }
 
-/* A new machine that can dial nobody stays alone, because no member has its address. */
+/* A new machine that cannot dial any other stays unconnected, since no member has its address. */
 static bool can_be_found(const struct machine *machine)
 {
 	each_machine (other)
