@@ -42,19 +42,24 @@ run_parts() {
 	! tagged '(file|test)' "$1" || part root "$@" --filter-tags "root${without:+,$without}"
 }
 
-# show_project: if the users cannot read the project folder, mounts its content at another path, from
-# which the test files load their libraries.
+# show_project: if the users cannot read the project folder, mounts all its content at another path, and
+# changes the paths that the tests and the sanitizers inherit.
 show_project() {
-	local entry at=$JOURNEY_ACCOUNTS/project
+	local entry name at=$JOURNEY_ACCOUNTS/project
 	project=$(cd "$here/../.." && pwd)
 	! as user test -r "$file" -a -x "$PINFS" || return 0
 	mkdir "$at"
+	shopt -s dotglob
 	for entry in "$project"/*; do
 		[ ! -d "$entry" ] || mkdir "$at/${entry##*/}"
 		[ ! -f "$entry" ] || touch "$at/${entry##*/}"
 		mount --rbind "$entry" "$at/${entry##*/}"
 	done
+	shopt -u dotglob
 	file=${file/#"$project"/"$at"} PINFS=${PINFS/#"$project"/"$at"}
+	for name in TSAN_OPTIONS LSAN_OPTIONS; do
+		[ -z "${!name:-}" ] || export "$name=${!name//"=$project/"/"=$at/"}"
+	done
 	cd "$at"
 	as user test -r "$file" -a -x "$PINFS" || {
 		echo "Bail out! an ordinary user cannot read $file or run $PINFS"
