@@ -142,6 +142,26 @@ applied() {
 	jq -e "$setting == null" "$repository/config"
 }
 
+@test "the mode and the limit can be changed on NFS 4, which locks a file exclusively only if it is open for writing" {
+	prepare
+	pinfs --init
+	cat >"$HOME/bin/flock" <<-EOF
+		#!/bin/bash
+		descriptor=\${*: -1}
+		if [[ \$1 != -s && -f /dev/fd/\$descriptor ]] && grep -q '^flags:.*0\$' "/proc/self/fdinfo/\$descriptor"; then
+			echo "flock: \$descriptor: Bad file descriptor" >&2
+			exit 65
+		fi
+		exec $(type -P flock) "\$@"
+	EOF
+	chmod +x "$HOME/bin/flock"
+	run -65 bash -c 'flock 9 9<"$1"' - "$repository/version"
+	"$script" limit 5GB
+	"$script" private
+	jq -e '.Datastore.StorageMax == "5GB"' "$repository/config"
+	cmp "$repository/swarm.key" "$folder/swarm.key"
+}
+
 # kubo_by_hand: starts Kubo without the script.
 kubo_by_hand() {
 	rm -f "$log.daemon"
