@@ -29,7 +29,8 @@
  * that folder (kubo_key.h).
  *
  * If the variable is "obstacle", the process fails if kubo_tell_obstacle finds one. "api" gets the
- * answer of kubo_tell_api, and any other value that of kubo_tell_choice.
+ * answer of kubo_tell_api, "gateway" that of kubo_tell_gateway, and any other value that of
+ * kubo_tell_choice.
  */
 int first_start_init(const struct options *options, struct err *e);
 

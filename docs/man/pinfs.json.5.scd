@@ -353,9 +353,10 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 
 *owner_only* = false (*pinfs --init* and a first start write true)
 	With true, the Kubo of *pinfs-kubo* gets a socket that other accounts cannot
-	use; see PRIVACY in *pinfs*(1). And a browser that would get the rights of
-	an account by *http_rights* is refused at local names such as _nas.local_,
-	unless *cors_allowed_origins* lists them.
+	use, and gets no gateway when it becomes open; see PRIVACY in *pinfs*(1).
+	And a browser that would get the rights of an account by *http_rights* is
+	refused at local names such as _nas.local_, unless *cors_allowed_origins*
+	lists them.
 
 *relay* = false (*pinfs --init* and a first start write true)
 	With true, members that cannot reach each other connect through a member

@@ -101,11 +101,29 @@ applied() {
 	[ "$(stat -c %a "$repository")" = 700 ]
 
 	stage "a public Kubo gets the gateway back, and the settings of Kubo's profiles"
-	"$script" public
+	run -0 "$script" public
+	[[ $output == *"Kubo's gateway is now on"* ]]
 	has_gateway "$default_gateway"
 	diff <(jq -S 'del(.Internal | .. | nulls)' "$repository/config") <(applied autoconf-on announce-on)
 	"$script" private
 	has_gateway none
+
+	stage "an open Kubo gets the gateway back only without fuse.owner_only, which a typing error does not turn off"
+	rm "$repository/swarm.key"
+	prepare
+	has_gateway none
+	cp "$folder/service.json" "$BATS_TEST_TMPDIR"
+	echo , >>"$folder/service.json"
+	prepare
+	has_gateway none
+	cp "$BATS_TEST_TMPDIR/service.json" "$folder"
+	CLUSTER_FUSE_OWNERONLY=false prepare
+	has_gateway "$default_gateway"
+
+	stage "a gateway that is on stays on"
+	prepare
+	has_gateway "$default_gateway"
+	"$script" private
 
 	stage "the user turns it on at the default address"
 	ipfs config Addresses.Gateway "$default_gateway"

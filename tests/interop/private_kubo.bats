@@ -217,6 +217,10 @@ connects() {
 	wait_for 60 grep -x open "$(cfg 12)/kubo-network"
 	exchange 11 12
 
+	stage "with fuse.owner_only, the gateway stays off, and the log has the command that turns it on"
+	wait_for 30 grep "^To turn it on, .* config Addresses.Gateway /ip4/127.0.0.1/tcp/8080$" "$(mnt 12).log"
+	jq -e '.Addresses.Gateway == []' "$(repository 12)/config"
+
 	stage "a member of an earlier release has lost its repository"
 	pinfs_stop "$(mnt 12)"
 	rm -r "$(repository 12)" "$BATS_FILE_TMPDIR/data12" "$(cfg 12)/kubo-network"
