@@ -29,7 +29,9 @@ struct init_service {
 	 * defaults to "mount". */
 	const char *http_rights;
 	bool on_demand;
-	bool owner_only; /* The value of fuse.owner_only, unless the environment has one. */
+	/* The value of fuse.owner_only, unless the environment has one. With CONFIG_UNCHANGED, the
+	 * file lacks that key. */
+	enum config_switch owner_only;
 	enum config_switch owner_only_option; /* This overrides both. */
 	const struct invitation *invitation;  /* The invitation of --join, or NULL. */
 };

@@ -53,3 +53,7 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 /* Returns the warning for --check in @out, or NULL if there is none. @config must not have been
  * resolved. */
 const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKET_TEXT_MAX]);
+
+/* Logs a warning if Kubo is open to other accounts, and the user has never set fuse.owner_only, as
+ * after an upgrade. Call it after kubo_socket_attach. */
+void kubo_socket_remind(const struct config *config);

@@ -172,7 +172,7 @@ static int peek(const char *folder, bool is_new, struct config **ret, struct err
 {
 	const int r = config_peek(folder, ret, why);
 
-	if (r == 0 && is_new && !*variable("CLUSTER_FUSE_OWNERONLY"))
+	if (r == 0 && is_new && !*variable(CONFIG_OWNER_ONLY_VARIABLE))
 		(*ret)->fs.owner_only = true;
 	return r;
 }

@@ -199,6 +199,8 @@ warns() {
 	stores
 	has_port 5001
 	warns "--init --owner-only"
+	grep "warning.* other accounts .* --init --owner-only" "$log"
+	fails grep -E "other accounts|owner.only" "$HOME/pinfs/health/problems"
 	run -75 "$PINFS" --init --owner-only
 	stop
 
@@ -247,6 +249,7 @@ warns() {
 	run_both
 	stores
 	has_port 5001
+	fails grep "other accounts" "$log" # The setting is now an explicit false.
 }
 
 @test "an address that the user has set in Kubo stays, until the advised command replaces it" {
