@@ -196,6 +196,13 @@ static bool read_small(const struct path *repository, const char *name, struct b
 	       buf_terminate(text) == 0;
 }
 
+static bool is_first_line(const char *line, const struct buf *text)
+{
+	const size_t n = strcspn((const char *)text->data, "\n");
+
+	return strlen(line) == n && memcmp(line, text->data, n) == 0;
+}
+
 /* Takes the @address of the API, which may be NULL. */
 static void set_api(struct kubo_repository *repository, const char *address)
 {
@@ -206,6 +213,8 @@ static void set_api(struct kubo_repository *repository, const char *address)
 
 	repository->socket[0] = '\0';
 	repository->has_left_socket = has_former && !socket;
+	repository->is_at_former_api =
+	    repository->has_left_socket && address && is_first_line(address, &former);
 	if (socket) {
 		set_socket(repository, socket);
 		address = former.len > 0 ? (const char *)former.data : KUBO_DEFAULT_ADDRESS;

@@ -41,6 +41,7 @@ struct kubo_repository {
 	 * API is anywhere else. */
 	char socket[ADDRESS_SOCKET_MAX];
 	bool has_left_socket; /* Its API was at the socket, and the user has set another address. */
+	bool is_at_former_api; /* That address is the one of KUBO_FORMER_API_FILE. */
 };
 
 /* The content of KUBO_START_FILE. All fields are empty if pinfs-kubo does not run Kubo. */

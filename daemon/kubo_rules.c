@@ -142,6 +142,8 @@ enum kubo_opening kubo_rules_opening(const struct kubo_access *access)
 		return KUBO_OPEN_WITHOUT_DISK;
 	if (access->socket_error < 0)
 		return KUBO_OPEN_WITHOUT_SOCKETS;
+	if (access->is_requested && repository->is_at_former_api)
+		return KUBO_CLOSED;
 	if (repository->exists && !repository->socket[0] &&
 	    (repository->has_left_socket || !access->has_usual_port))
 		return KUBO_OPEN_BY_EDIT;

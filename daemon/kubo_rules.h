@@ -5,7 +5,8 @@
  * Invariants:
  * - While the peer remembers a Kubo, no repository that it has never used is started in its place.
  * - Only a repository that pinfs-kubo has created gets a socket, never in place of an address that
- *   the user has chosen, and never while a peer runs that uses the port.
+ *   the user has chosen, and never while a peer runs that uses the port. If the user has put the
+ *   former address back, only --init --owner-only replaces it.
  * - Only a repository that pinfs-kubo has created loses its list of pins, only after Kubo has
  *   reported corruption, and only while the peer has its pinset.
  *
@@ -79,6 +80,7 @@ enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation);
 
 struct kubo_access {
 	bool owner_only;        /* The setting fuse.owner_only. */
+	bool is_requested;      /* The user is running --init --owner-only. */
 	bool is_address_chosen; /* The user has set the peer's address of Kubo. */
 	bool is_awaited;        /* A peer that runs has said that it uses the socket. */
 	bool has_usual_port;    /* pinfs-kubo may have chosen the port of @repository. */

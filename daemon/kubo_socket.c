@@ -65,6 +65,7 @@ void kubo_socket_access(const struct config *config, const char *path, struct ku
 	char socket[ADDRESS_SOCKET_MAX];
 
 	ret->owner_only = config->fs.owner_only;
+	ret->is_requested = false;
 	ret->is_address_chosen = is_address_chosen(config);
 	ret->is_awaited = path_has(config->folder, KUBO_SOCKET_FILE);
 	kubo_memory_load(config->folder, &ret->memory); /* It is empty after an error. */

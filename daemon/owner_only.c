@@ -102,6 +102,7 @@ static int opt_in(const struct config *config, struct err *e)
 
 	kubo_socket_find(config, &access);
 	kubo_socket_probe(&access);
+	access.is_requested = true;
 	if (kubo_rules_opening(&access) != KUBO_CLOSED) {
 		if (kubo_socket_is_open(config, &access))
 			quote_print(stdout, "still open: %s",

@@ -232,6 +232,12 @@ warns() {
 	stores
 	stop
 
+	stage "after the other way back of docs/upgrading.md, opting in gives Kubo the socket again"
+	ipfs config Addresses.API "$(cat ~/.ipfs/api-before-pinfs)"
+	warns "Addresses.API stays"
+	run -0 "$PINFS" --init --owner-only
+	[[ $output == *"its API is the socket"* && $output != *"still open"* ]]
+
 	stage "after opting out, its pinfs and a Kubo of the user find each other"
 	run -0 "$PINFS" --init --no-owner-only
 	[[ $output == *"at port 5001 again"* ]]

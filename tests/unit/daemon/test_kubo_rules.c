@@ -73,6 +73,18 @@ TEST(only_an_untouched_repository_of_pinfs_gets_the_socket)
 	assert_int_equal(KUBO_OPEN_BY_SETTING, kubo_rules_opening(&access));
 }
 
+TEST(only_a_request_gives_the_socket_to_a_repository_that_is_back_at_its_former_port)
+{
+	struct kubo_access access = new_installation();
+
+	access.repository.has_left_socket = access.is_requested = true;
+	assert_int_equal(KUBO_OPEN_BY_EDIT, kubo_rules_opening(&access));
+	access.repository.is_at_former_api = true;
+	assert_int_equal(KUBO_CLOSED, kubo_rules_opening(&access));
+	access.is_requested = false;
+	assert_int_equal(KUBO_OPEN_BY_EDIT, kubo_rules_opening(&access));
+}
+
 TEST(a_peer_that_remembers_another_kubo_or_has_a_chosen_address_ignores_the_socket)
 {
 	struct kubo_access access = new_installation();
