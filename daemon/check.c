@@ -22,6 +22,7 @@
 #include "daemon/unstored.h"
 #include "daemon/warnings.h"
 #include "fs/fs.h"
+#include "http/tls.h"
 #include "store/store.h"
 #include "store/verify.h"
 #include "util/path.h"
@@ -302,6 +303,23 @@ static bool check_where(const struct options *options, const struct config *conf
 	return good;
 }
 
+/* ---- HTTP ---- */
+
+/* A start succeeds without such an interface, and tries it again. */
+static void check_tls(const struct config *config, const struct http_config *http,
+		      const char *section)
+{
+	struct err e = { 0 };
+	char text[sizeof(e.msg) + 128];
+	const int r = http->enabled ? http_tls_check(http, config->folder, &e) : 0;
+
+	if (r == 0)
+		return;
+	snprintf(text, sizeof(text), "%s; %s does not listen until you correct that",
+		 e.code != 0 ? e.msg : strerror(-r), section);
+	line("warn", "TLS", text);
+}
+
 /* ---- all checks ---- */
 
 static bool check_start(const struct options *options, const struct config *config,
@@ -342,6 +360,10 @@ static bool check_all(const struct options *options, struct config *config, stru
 	line("ok", "configuration", config->folder);
 	line("ok", "identity", peerid_text(&config->identity.id).s);
 	warnings_each(options, config, warn, NULL);
+	if (!options->offline) {
+		check_tls(config, &config->restapi, "api.restapi");
+		check_tls(config, &config->pinsvcapi, "api.pinsvcapi");
+	}
 	if (!options->offline && kubo_socket_warning(config, warning))
 		line("warn", "access", warning);
 	good &= options->no_mount || check_fuse();

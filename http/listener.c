@@ -16,16 +16,15 @@
 
 #include "http/internal.h"
 #include "http/socket_user.h"
+#include "http/tls.h"
 #include "types/problem_text.h"
 #include "util/container.h"
-#include "util/path.h"
 
 #define LOG_AREA "http"
 #include "util/log.h"
 
 #define RETRY_MS 5000
 #define BACKLOG 511
-#define PEM_BYTES_MAX (1u << 20)
 #define CONNECTIONS_MAX 4096 /* per address; fewer if the process may open few files */
 /* Memory of a connection, for its headers and buffers. Above 32 KiB libmicrohttpd uses mmap, so
  * that the memory returns to the system when the connection ends. */
@@ -153,17 +152,6 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	http_listener_run(container_of(p, struct http_listener, poll));
 }
 
-static int listener_read(const struct http_listener *listener, const char *name, struct buf *out,
-			 struct err *e)
-{
-	const char *folder = listener->server->front->opt.folder;
-	char *path = name[0] == '/' ? strdup(name) : path_join(folder, name);
-	int r = path ? path_read(path, PEM_BYTES_MAX, out, e) : -ENOMEM;
-
-	free(path);
-	return r < 0 ? r : buf_terminate(out);
-}
-
 static struct MHD_Daemon *listener_serve(struct http_listener *listener, int fd, char *key,
 					 char *certificate)
 {
@@ -193,35 +181,20 @@ static struct MHD_Daemon *listener_serve(struct http_listener *listener, int fd,
 /* Takes ownership of @fd, also on failure. */
 static struct MHD_Daemon *listener_begin(struct http_listener *listener, int fd, struct err *e)
 {
-	const struct http_config *cfg = listener->server->config;
-	const char *key_file = cfg->ssl_key_file ? cfg->ssl_key_file : "",
-		   *certificate_file = cfg->ssl_cert_file ? cfg->ssl_cert_file : "";
-	struct buf key = BUF_INIT(0), certificate = BUF_INIT(0);
-	bool secure = *key_file || *certificate_file;
+	const struct http_server *server = listener->server;
 	struct MHD_Daemon *mhd = NULL;
-	int r = 0;
+	struct http_tls tls;
+	const int r = http_tls_read(server->config, server->front->opt.folder, &tls, e);
+	const bool secure = tls.key.data;
 
-	if (!*key_file != !*certificate_file)
-		r = err_set(e, -EINVAL, "%s is not set, which TLS requires",
-			    *key_file ? "ssl_cert_file" : "ssl_key_file");
-	if (r == 0 && secure)
-		r = listener_read(listener, key_file, &key, e);
-	if (r == 0 && secure)
-		r = listener_read(listener, certificate_file, &certificate, e);
 	if (r == 0)
-		mhd = listener_serve(listener, fd, (char *)key.data, (char *)certificate.data);
+		mhd = listener_serve(listener, fd, (char *)tls.key.data,
+				     (char *)tls.certificate.data);
 	if (!mhd && (r < 0 || !secure))
 		close(fd); /* if TLS failed, libmicrohttpd has closed it */
 	if (!mhd && e->code == 0)
-		err_set(
-		    e, -EIO, "%s",
-		    secure
-			? "ssl_cert_file and ssl_key_file are not a valid certificate and its key"
-			: "libmicrohttpd failed to start");
-	if (key.data)
-		explicit_bzero(key.data, key.len);
-	buf_deinit(&key);
-	buf_deinit(&certificate);
+		err_set(e, -EIO, "%s", secure ? HTTP_TLS_INVALID : "libmicrohttpd failed to start");
+	http_tls_deinit(&tls);
 	return mhd;
 }
 

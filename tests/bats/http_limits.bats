@@ -62,6 +62,17 @@ listens_on_all() {
 	listens_on_all '.ssl_key_file = "key.pem" | .ssl_cert_file = "cert.pem"' https
 	run ! grep -F api.restapi "$M/health/problems"
 
+	stage "--check warns of a certificate or key that cannot be read"
+	run "$PINFS" --check -o "config=$C"
+	[[ $output == *"ok    configuration"* && $output != *"warn  TLS"* ]]
+	mv "$C/key.pem" "$C/moved.pem"
+	run "$PINFS" --check -o "config=$C"
+	[[ $output == *"warn  TLS: cannot open $C/key.pem: "*"api.restapi does not listen"* ]]
+	cp "$C/cert.pem" "$C/key.pem"
+	run "$PINFS" --check -o "config=$C"
+	[[ $output == *"warn  TLS: "*"not a valid certificate and its key"* ]]
+
+	stage "the key is not set"
 	pinfs_stop "$M"
 	config_set "$C" 'del(.api.restapi.ssl_key_file)'
 	pinfs_start "$M" "$C"
