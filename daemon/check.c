@@ -23,9 +23,11 @@
 #include "daemon/warnings.h"
 #include "fs/fs.h"
 #include "http/tls.h"
+#include "ipfs/kubo_version.h"
 #include "store/store.h"
 #include "store/verify.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 /* ---- lines ---- */
@@ -320,6 +322,82 @@ static void check_tls(const struct config *config, const struct http_config *htt
 	line("warn", "TLS", text);
 }
 
+/* ---- Kubo ---- */
+
+static void warn_of_gateway(const struct kubo_repository *repository)
+{
+	const enum kubo_gateway gateway = kubo_local_gateway(repository);
+	char text[QUOTE_WORD_MAX + 256], word[QUOTE_WORD_MAX];
+
+	if (gateway == KUBO_NO_GATEWAY)
+		return;
+	snprintf(text, sizeof(text),
+		 "the Kubo of %s shows all files to all users of this machine and to web pages; to "
+		 "prevent that, restart Kubo%s",
+		 quote_shell(repository->path.s, word, sizeof(word)),
+		 gateway == KUBO_GATEWAY_CONFIGURED
+		     ? " after running: ipfs config --json Addresses.Gateway '[]'"
+		     : "");
+	line("warn", "gateway", text);
+}
+
+/* Returns whether the Kubo of @stopped is down only because the peer is. If pinfs-kubo runs, it has
+ * already tried to start Kubo. */
+static bool starts_with_peer(const struct config *config, const struct kubo_situation *stopped)
+{
+	struct kubo_situation situation = *stopped;
+	struct kubo_start start;
+
+	if (program_started_by_run()) /* It lacks the IPFS_PATH of the services. */
+		kubo_local_repository(NULL, &situation.repository);
+	kubo_local_start(config->folder, &start);
+	return !start.token[0] && lockfile_holder(config->folder) == 0 &&
+	       kubo_rules_starts_with_peer(&situation);
+}
+
+static void explain_stopped(const char *error)
+{
+	char text[KUBO_ANSWER_MAX + 2 * PROGRAM_COMMAND_MAX + 256];
+
+	if (program_started_by_run())
+		snprintf(text, sizeof(text),
+			 "%s; %s starts Kubo with the peer, so this is not why a start fails",
+			 error, program_command());
+	else
+		snprintf(text, sizeof(text),
+			 "%s; the service %s starts Kubo with the peer, so this is not why a start "
+			 "fails; without that service, run: %s",
+			 error, program_kubo_command(), program_kubo_command());
+	line("BAD", "Kubo", text);
+}
+
+/* Resolves the address of Kubo in @config. */
+static bool check_kubo(const struct options *options, struct config *config)
+{
+	struct kubo_situation stopped = {
+		.is_local = kubo_local_port(&config->kubo.node_multiaddress).number != 0
+	};
+	char warning[KUBO_VERSION_WARNING_MAX];
+	struct kubo_access access;
+	struct kubo_socket socket;
+	struct kubo_answer kubo;
+
+	kubo_socket_find(config, &access);
+	stopped.memory_error = kubo_memory_load(config->folder, &stopped.memory);
+	stopped.repository = access.repository;
+	kubo_socket_resolve(config, &socket);
+	probe_kubo(&config->kubo, &kubo);
+	if (!options->offline && kubo_rules_is_of_peer(&stopped, kubo.id))
+		warn_of_gateway(&stopped.repository);
+	if (kubo.is_exhaustible)
+		line("warn", "version", kubo_version_explain_exhaustion(kubo.text, warning));
+	if (!kubo.up && !options->offline && starts_with_peer(config, &stopped))
+		explain_stopped(kubo.text);
+	else
+		line(kubo.up ? "ok" : "BAD", "Kubo", kubo.text);
+	return kubo.up;
+}
+
 /* ---- all checks ---- */
 
 static bool check_start(const struct options *options, const struct config *config,
@@ -353,8 +431,6 @@ static bool check_all(const struct options *options, struct config *config, stru
 	char *data = config_resolve_folder(config, config->store.folder),
 	     *raft = go_raft_own_folder(config);
 	char warning[KUBO_SOCKET_TEXT_MAX];
-	struct kubo_socket socket;
-	struct kubo_answer kubo;
 	bool good = data && raft;
 
 	line("ok", "configuration", config->folder);
@@ -369,12 +445,10 @@ static bool check_all(const struct options *options, struct config *config, stru
 	good &= options->no_mount || check_fuse();
 	if (data && raft)
 		good &= check_start(options, config, data, raft, e);
-	kubo_socket_resolve(config, &socket);
-	probe_kubo(&config->kubo, &kubo);
-	line(kubo.up ? "ok" : "BAD", "Kubo", kubo.text);
+	good &= check_kubo(options, config);
 	free(data);
 	free(raft);
-	return good && kubo.up;
+	return good;
 }
 
 int daemon_check(const struct options *options, struct err *e)

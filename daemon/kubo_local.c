@@ -278,6 +278,43 @@ void kubo_local_repository(const char *path, struct kubo_repository *ret)
 	buf_deinit(&text);
 }
 
+/* ---- the gateway ---- */
+
+static bool is_port(const json_t *address)
+{
+	return json_string_length(address) > 0 &&
+	       strncmp(json_string_value(address), UNIX_PREFIX "/", strlen(UNIX_PREFIX "/")) != 0;
+}
+
+/* Kubo writes the file `gateway` after the file `api`, and a crash leaves both behind. */
+static bool has_started_gateway(const struct path *repository)
+{
+	struct stat api, gateway;
+
+	if (stat(path_in(repository->s, "api").s, &api) < 0 ||
+	    stat(path_in(repository->s, "gateway").s, &gateway) < 0)
+		return false;
+	if (gateway.st_mtim.tv_sec != api.st_mtim.tv_sec)
+		return gateway.st_mtim.tv_sec > api.st_mtim.tv_sec;
+	return gateway.st_mtim.tv_nsec >= api.st_mtim.tv_nsec;
+}
+
+enum kubo_gateway kubo_local_gateway(const struct kubo_repository *repository)
+{
+	json_t *config = kubo_disk_document(repository->path.s, "config");
+	const json_t *addresses = json_object_get(json_object_get(config, "Addresses"), "Gateway");
+	bool has_port = is_port(addresses);
+
+	for (size_t i = 0; i < json_array_size(addresses); i++)
+		has_port |= is_port(json_array_get(addresses, i));
+	json_decref(config);
+	if (has_port)
+		return KUBO_GATEWAY_CONFIGURED;
+	return repository->runs && has_started_gateway(&repository->path)
+		   ? KUBO_GATEWAY_UNTIL_RESTART
+		   : KUBO_NO_GATEWAY;
+}
+
 /* ---- pinfs-kubo ---- */
 
 static bool is_locked_by_script(const char *path)

@@ -71,6 +71,15 @@ void kubo_local_link_target(const struct path *repository, struct path *ret);
 /* Describes the repository at @path. With NULL, that is $IPFS_PATH or ~/.ipfs. */
 void kubo_local_repository(const char *path, struct kubo_repository *ret);
 
+enum kubo_gateway {
+	KUBO_NO_GATEWAY,            /* There is none, or only one at a Unix socket. */
+	KUBO_GATEWAY_CONFIGURED,    /* Addresses.Gateway has a port. */
+	KUBO_GATEWAY_UNTIL_RESTART, /* Only the Kubo that runs still has one. */
+};
+
+/* Finds out whether the Kubo of @repository has a gateway that all accounts can reach. */
+enum kubo_gateway kubo_local_gateway(const struct kubo_repository *repository);
+
 /* Writes the absolute path of KUBO_SOCKET_NAME in @repository to @ret. Returns 0, -ENAMETOOLONG if
  * that is too long for a socket, -EILSEQ if Kubo's configuration cannot contain it, or another
  * -errno. @ret is empty after an error. */

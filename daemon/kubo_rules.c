@@ -112,6 +112,21 @@ enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation)
 	return situation->repository.runs ? KUBO_USE_RUNNING : KUBO_START;
 }
 
+bool kubo_rules_starts_with_peer(const struct kubo_situation *situation)
+{
+	return kubo_rules_choose(situation) == KUBO_START &&
+	       !kubo_rules_lacks_disk(&situation->memory, &situation->repository);
+}
+
+bool kubo_rules_is_of_peer(const struct kubo_situation *situation, const char *id)
+{
+	const struct kubo_repository *repository = &situation->repository;
+
+	if (id[0])
+		return strcmp(id, repository->id) == 0;
+	return situation->is_local && !kubo_rules_must_wait(&situation->memory, repository);
+}
+
 bool kubo_rules_uses_socket(const struct kubo_access *access)
 {
 	const struct kubo_repository *repository = &access->repository;

@@ -76,6 +76,13 @@ bool kubo_rules_avoids_port(const struct kubo_situation *situation);
 /* Decides what a start by pinfs-kubo does. */
 enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation);
 
+/* Returns whether that start brings a stopped Kubo up, without waiting for its disk. */
+bool kubo_rules_starts_with_peer(const struct kubo_situation *situation);
+
+/* Returns whether the repository is that of the Kubo which has answered with @id. If @id is empty,
+ * returns whether the peer would use the repository. */
+bool kubo_rules_is_of_peer(const struct kubo_situation *situation, const char *id);
+
 /* ---- whether Kubo's API is a port, or a socket that only the owner can use ---- */
 
 struct kubo_access {

@@ -15,6 +15,7 @@
 #include "daemon/kubo_guard.h"
 #include "daemon/kubo_rules.h"
 #include "ipfs/kubo_disk.h"
+#include "ipfs/kubo_version.h"
 #include "tracker/kubo.h"
 #include "types/status_fault.h"
 #include "util/clock.h"
@@ -51,7 +52,8 @@ struct kubo_watch {
 	struct cluster *cluster;
 	const struct cluster_options *opt;
 	bool is_read_only;
-	bool write_failed; /* The failure to write a file has been logged. */
+	bool write_failed;   /* The failure to write a file has been logged. */
+	bool is_exhaustible; /* That weakness of the present Kubo has been logged. */
 
 	/* The loop's thread changes the fields below under this lock. */
 	pthread_mutex_t lock;
@@ -145,6 +147,16 @@ static void take_fault(struct kubo_watch *watch, const struct period *before)
 }
 
 /* ---- the periodic work ---- */
+
+static void warn_of_version(struct kubo_watch *watch, const struct tracker_kubo *kubo)
+{
+	const bool is_exhaustible = kubo_version_is_exhaustible(kubo->agent, kubo->addresses);
+	char text[KUBO_VERSION_WARNING_MAX];
+
+	if (is_exhaustible && !watch->is_exhaustible)
+		log_warn("%s", kubo_version_explain_exhaustion(kubo->agent, text));
+	watch->is_exhaustible = is_exhaustible;
+}
 
 /* A failed write is repeated at each tick, so only the first failure is logged. */
 static bool is_written(struct kubo_watch *watch, int status, const struct err *e)
@@ -267,6 +279,7 @@ void kubo_watch_tick(struct kubo_watch *watch)
 	before = watch->view.period;
 	update_view(watch, &kubo);
 	take_fault(watch, &before);
+	warn_of_version(watch, &kubo);
 	remember(watch, &kubo);
 	request_cure(watch, kubo.up);
 }

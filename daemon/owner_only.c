@@ -69,10 +69,7 @@ static int use_port(const struct kubo_repository *repository, struct err *e)
 
 static void print_other_ways(const struct config *config, const struct kubo_repository *repository)
 {
-	json_t *document = kubo_disk_document(repository->path.s, "config");
-	const json_t *gateway = json_object_get(json_object_get(document, "Addresses"), "Gateway");
-
-	if (json_string_length(gateway) > 0 || json_array_size(gateway) > 0)
+	if (kubo_local_gateway(repository) != KUBO_NO_GATEWAY)
 		puts("still open: Kubo's gateway gives any content to clients that know its CID; "
 		     "see docs/kubo.md#the-gateway-of-kubo");
 	if (repository->is_own && path_lacks(repository->path.s, "swarm.key"))
@@ -90,7 +87,6 @@ static void print_other_ways(const struct config *config, const struct kubo_repo
 				    "still open: the holder of the name in %s can use your files "
 				    "through your browser, because cors_allowed_origins lists it",
 				    config->restapi.cors_origins.v[i]);
-	json_decref(document);
 }
 
 static int opt_in(const struct config *config, struct err *e)

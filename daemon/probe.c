@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "ipfs/kubo_version.h"
 #include "net/host/listen_all.h"
 #include "util/program.h"
 
@@ -65,6 +66,13 @@ static void closed(void *arg)
 {
 }
 
+static void describe(const struct kubo_id *id, struct kubo_answer *answer)
+{
+	memcpy(answer->id, id->id, sizeof(answer->id));
+	for (size_t i = 0; i < id->n_addresses; i++)
+		answer->is_exhaustible |= kubo_version_is_exhaustible(id->agent, id->addresses[i]);
+}
+
 static void on_answer(void *arg, int status, const struct kubo_id *id, const struct err *e)
 {
 	struct question *question = arg;
@@ -73,6 +81,8 @@ static void on_answer(void *arg, int status, const struct kubo_id *id, const str
 	question->answer->up = status == 0;
 	snprintf(question->answer->text, sizeof(question->answer->text), "%s",
 		 status == 0 ? id->agent : error);
+	if (status == 0)
+		describe(id, question->answer);
 	kubo_close(question->kubo, closed, NULL);
 }
 

@@ -16,9 +16,14 @@ int probe_ports(const struct config *config, struct err *e);
 /* Adds advice on choosing free ports to the message in @e if @r is -EADDRINUSE. Returns @r. */
 int probe_explain_port(const struct config *config, int r, struct err *e);
 
+#define KUBO_ANSWER_MAX 512
+
 struct kubo_answer {
 	bool up;
-	char text[512]; /* Kubo's version if @up is true, otherwise the error message. */
+	char
+	    text[KUBO_ANSWER_MAX]; /* Kubo's version if @up is true, otherwise the error message. */
+	char id[PEERID_TEXT_MAX];  /* Kubo's peer ID if @up is true, otherwise empty. */
+	bool is_exhaustible;       /* See kubo_version_is_exhaustible. */
 };
 
 #define PROBE_KUBO_MS 10000 /* A running peer also reports that Kubo hangs after this time. */

@@ -1,6 +1,7 @@
 #include "ipfs/kubo_version.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -45,4 +46,37 @@ bool kubo_version_is_before(const char *text, const char *version)
 	if (found.minor != limit.minor)
 		return found.minor < limit.minor;
 	return found.patch < limit.patch;
+}
+
+static bool has_part(const char *address, size_t n, const char *part)
+{
+	return memmem(address, n, part, strlen(part)) != NULL;
+}
+
+bool kubo_version_is_exhaustible(const char *agent, const char *addresses)
+{
+	if (!kubo_version_is_before(agent, KUBO_VERSION_SAFE_WEBTRANSPORT))
+		return false;
+	while (*addresses) {
+		const size_t n = strcspn(addresses, "\n");
+
+		/* The address of a circuit begins with a listener of the relay. */
+		if (has_part(addresses, n, "/webtransport") &&
+		    !has_part(addresses, n, "/p2p-circuit"))
+			return true;
+		addresses += addresses[n] ? n + 1 : n;
+	}
+	return false;
+}
+
+const char *kubo_version_explain_exhaustion(const char *agent, char out[KUBO_VERSION_WARNING_MAX])
+{
+	snprintf(
+	    out, KUBO_VERSION_WARNING_MAX,
+	    "any host that reaches this Kubo (%.128s) can exhaust its memory, because it is not "
+	    "private, and older than " KUBO_VERSION_SAFE_WEBTRANSPORT
+	    " (CVE-2026-57497, CVE-2026-40898); "
+	    "upgrade Kubo, or run on every machine: %s",
+	    agent, program_private_command());
+	return out;
 }

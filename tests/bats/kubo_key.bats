@@ -57,10 +57,22 @@ prepare() {
 	"$script" prepare /ip4/127.0.0.1/tcp/5001
 }
 
-@test "an upgrade changes no open repository, and the start says how to make it private" {
+is_before_0_43() {
+	printf '%s\n' "$(ipfs version --number)" 0.42.999 | sort -CV
+}
+
+@test "an upgrade changes no open repository, and the start and --check name its risks and how to make it private" {
 	old_repository
 	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	run_both
+	run -0 pinfs --check
+	[[ $output == *"warn  gateway: "*"ipfs config --json Addresses.Gateway '[]'"* ]]
+	if is_before_0_43; then
+		[[ $output == *"warn  version: "*CVE-2026-57497* ]]
+		wait_for 20 grep "warning.* can exhaust its memory.*: pinfs-kubo private$" "$log"
+	else
+		[[ $output != *CVE* ]]
+	fi
 	stop_both
 	grep "^Kubo is open: .* run on every machine: pinfs-kubo private$" "$log"
 	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
@@ -74,6 +86,16 @@ prepare() {
 	diff <(jq -S . "$repository/config") <(jq -S '.Addresses.Gateway = []' "$BATS_TEST_TMPDIR/config")
 	cmp "$repository/swarm.key" "$folder/swarm.key"
 	[ "$(stat -c %a "$repository")" = 700 ]
+
+	stage "--check says that the stopped Kubo starts with the peer"
+	PINFS_RUN=/src/run run -1 pinfs --check
+	[[ $output == *"BAD   Kubo: "*"; /src/run starts Kubo with the peer, so this is not why a start fails" ]]
+	[[ $output != *"warn  gateway"* ]]
+	run -1 pinfs --check
+	[[ $output == *"BAD   Kubo: "*"; the service pinfs-kubo starts Kubo with the peer"* ]]
+	mv "$repository" "$HOME/unmounted"
+	run -1 pinfs --check
+	[[ $output == *"BAD   Kubo: "* && $output != *"with the peer"* ]]
 }
 
 # applied PROFILE...: prints the configuration as these profiles of Kubo would leave it, without the defaults that they write.
@@ -197,6 +219,7 @@ kubo_by_hand() {
 	printf %064d 1 | pinfs --init --custom-secret
 	run_both
 	grep "^The running Kubo still shows the private files at http://127.0.0.1:8080" "$log"
+	pinfs --check | grep "^warn  gateway: .* restart Kubo$"
 	[ "$(stat -c %a "$repository")" = 700 ]
 	wait_for 30 grep "^the Kubo of this peer runs with the revoked key.* run here: pinfs-kubo private, and restart Kubo" \
 		"$HOME/pinfs/health/problems"

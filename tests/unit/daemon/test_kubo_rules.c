@@ -45,6 +45,26 @@ TEST(a_dangling_link_is_a_missing_disk_unless_the_content_is_elsewhere)
 	assert_false(kubo_rules_lacks_disk(&situation.memory, &situation.repository));
 }
 
+TEST(only_a_local_kubo_that_the_peer_need_not_wait_for_starts_with_it)
+{
+	struct kubo_situation situation = { .is_local = true, .repository = own_repository };
+
+	assert_true(kubo_rules_starts_with_peer(&situation));
+	assert_true(kubo_rules_is_of_peer(&situation, ""));
+	assert_true(kubo_rules_is_of_peer(&situation, own_repository.id));
+	assert_false(kubo_rules_is_of_peer(&situation, of_service.id));
+	situation.is_local = false;
+	assert_false(kubo_rules_starts_with_peer(&situation));
+	assert_false(kubo_rules_is_of_peer(&situation, ""));
+	situation.is_local = true;
+	situation.memory.home = of_service;
+	assert_false(kubo_rules_starts_with_peer(&situation));
+	assert_false(kubo_rules_is_of_peer(&situation, ""));
+	situation.memory.home = own;
+	situation.repository.exists = false;
+	assert_false(kubo_rules_starts_with_peer(&situation));
+}
+
 /* A new installation whose Kubo has not got its socket yet. */
 static struct kubo_access new_installation(void)
 {

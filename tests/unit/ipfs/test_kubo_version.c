@@ -36,3 +36,19 @@ TEST(an_unknown_agent_is_not_taken_for_an_old_kubo)
 	for (const char *const *text = texts; *text; text++)
 		assert_false(kubo_version_is_before(*text, KUBO_VERSION_OLDEST));
 }
+
+#define TCP "/ip4/192.0.2.1/tcp/4001"
+#define QUIC "/ip4/192.0.2.1/udp/4001/quic-v1"
+
+TEST(only_a_kubo_before_0_43_that_listens_for_webtransport_can_be_exhausted)
+{
+	static const char open[] = TCP "\n" QUIC "/webtransport/certhash/uEiA\n" QUIC "\n";
+
+	assert_true(kubo_version_is_exhaustible("kubo/0.42.0/", open));
+	assert_true(kubo_version_is_exhaustible("kubo/0.39.0/", QUIC "/webtransport"));
+	assert_false(kubo_version_is_exhaustible("kubo/0.43.0/", open));
+	assert_false(kubo_version_is_exhaustible("helia/0.1.0", open));
+	assert_false(kubo_version_is_exhaustible("kubo/0.42.0/", TCP "\n" QUIC "\n"));
+	assert_false(kubo_version_is_exhaustible("kubo/0.42.0/", QUIC "/webtransport/p2p-circuit"));
+	assert_false(kubo_version_is_exhaustible("kubo/0.42.0/", ""));
+}
