@@ -20,6 +20,7 @@
 #include "content/sync.h"
 #include "content/tree.h"
 #include "util/clock.h"
+#include "util/libc.h"
 
 /* The largest write of one task. The kernel's write requests have the same size. */
 #define WRITE_BYTES_MAX ((size_t)128 << 10)

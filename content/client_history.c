@@ -14,6 +14,7 @@
 #include "content/names.h"
 #include "content/overlay/databases.h"
 #include "types/versions/sqlite.h"
+#include "util/path.h"
 
 #define STORE_MS 5000 /* timeout for storing a version */
 /* The version before an operation is searched among this many of the newest earlier versions. */
@@ -255,7 +256,7 @@ bool client_is_journal(struct client *client, const char *source)
 	const struct err before = client->error;
 	struct client_entry from, folder, database;
 	struct buf path = BUF_INIT(0);
-	const char *name = basename(source);
+	const char *name = path_name(source);
 	const size_t stem_len = unit_stem_length(name);
 	char stem[NAME_MAX + 1];
 	bool is_journal = false;
@@ -324,7 +325,7 @@ out:
 int client_restore(struct client *client, const char *source, struct buf *ret_path,
 		   struct buf *ret_undo)
 {
-	const char *name = basename(source);
+	const char *name = path_name(source);
 	const size_t len =
 	    client_is_journal(client, source) ? unit_stem_length(name) : strlen(name);
 	char *unit = strndup(source, (size_t)(name - source) + len);
@@ -339,7 +340,7 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 
 int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_MAX + 1])
 {
-	const char *name = basename(copy);
+	const char *name = path_name(copy);
 	struct conflict_tag tag;
 	int r;
 

@@ -12,6 +12,7 @@
 #include "daemon/lockfile.h"
 #include "fs/fs.h"
 #include "util/clock.h"
+#include "util/libc.h"
 #include "util/path.h"
 #include "util/program.h"
 #include "util/quote.h"

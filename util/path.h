@@ -18,6 +18,9 @@
 /* Returns "@dir/@name", which the caller frees, or NULL if there is no memory. */
 char *path_join(const char *dir, const char *name);
 
+/* Returns the part of @path after its last slash, or all of @path if it has none. */
+const char *path_name(const char *path);
+
 /* A path that can be returned by value. */
 struct path {
 	char s[PATH_MAX + 1];

@@ -9,6 +9,7 @@
 
 #include "util/clock.h"
 #include "util/disk_space.h"
+#include "util/libc.h"
 
 #define DRAFT_PREFIX "pinfs-"
 #define DRAFT_DIGITS 16

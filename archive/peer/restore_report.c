@@ -10,6 +10,7 @@
 #include "store/pinset.h"
 #include "store/versions/history.h"
 #include "util/clock.h"
+#include "util/path.h"
 #include "util/program.h"
 #include "util/quote.h"
 
@@ -319,7 +320,7 @@ int restore_report_finish(struct restore_report *report, const struct archive_sn
 		/* Folders that were emptied or overwritten have kept their names. */
 		report->before_loss = archive_tickets_last_before_loss(snapshot->folder);
 		if (report->before_loss &&
-		    strcmp(report->before_loss, basename(snapshot->path.s)) == 0)
+		    strcmp(report->before_loss, path_name(snapshot->path.s)) == 0)
 			report->before_loss = NULL;
 	}
 	write_warning(report, snapshot, &warning);

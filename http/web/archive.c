@@ -18,6 +18,7 @@
 #include "http/web/web.h"
 #include "types/hash.h"
 #include "util/clock.h"
+#include "util/path.h"
 
 /* The attributes of each entry cost a block of up to a megabyte from the disk. */
 #define PAGE_NAMES 100
@@ -267,7 +268,7 @@ static int reply_file(struct job *job, struct archive_reading *reading, const st
 	snprintf(source.base.etag.s, sizeof(source.base.etag.s),
 		 "\"%" PRIx64 "-%" PRIx64 "-%" PRIx64 "\"", hash[0], stat->size,
 		 (uint64_t)stat->mtime_ns);
-	return files_send(job, &source.base, basename(found->path.s));
+	return files_send(job, &source.base, path_name(found->path.s));
 }
 
 /* ---- the request ---- */

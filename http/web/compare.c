@@ -11,6 +11,7 @@
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "util/clock.h"
+#include "util/path.h"
 
 #define COMPARED_MAX 20000 /* entries that one request looks at */
 #define COMPARE_MS 10000
@@ -102,7 +103,7 @@ static int compare_entry(struct comparison *comparison, const char *path,
 			 const struct client_entry *new_folder)
 {
 	struct client *client = &comparison->job->client;
-	const char *name = basename(path);
+	const char *name = path_name(path);
 	struct client_entry old, new;
 	const int has_old = found(client_lookup(client, old_folder, name, CLIENT_GUESS, &old));
 	int has_new = 0;

@@ -6,6 +6,7 @@
 #include "folders/folders.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
+#include "util/path.h"
 
 #define CONFLICTS_MAX 200
 
@@ -25,7 +26,7 @@ static int describe_path(struct job *job, const char *path, json_t **ret)
 		      : json_pack("{ss,sb}", "type", "file", "unavailable", true);
 	client_release(&job->client, savepoint);
 	if (json_object_set_new(*ret, "path", files_escape(path)) < 0 ||
-	    json_object_set_new(*ret, "name", files_escape(basename(path))) < 0)
+	    json_object_set_new(*ret, "name", files_escape(path_name(path))) < 0)
 		return -ENOMEM;
 	return 0;
 }

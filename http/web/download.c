@@ -17,6 +17,7 @@
 #include "util/base_enc.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/path.h"
 #include "util/tar.h"
 #include "util/utf8.h"
 
@@ -430,7 +431,7 @@ static int download_path(struct job *job)
 	if (r == 0)
 		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
 	if (r == 0) {
-		const char *name = basename((const char *)path.data);
+		const char *name = path_name((const char *)path.data);
 
 		if (!*name)
 			name = "files";

@@ -14,6 +14,7 @@
 #include "types/cid_text.h"
 #include "types/versions/version_info.h"
 #include "util/clock.h"
+#include "util/path.h"
 #include "util/rfc3339.h"
 
 /* ---- entries and versions ---- */
@@ -38,12 +39,12 @@ int files_find_folder(struct job *job, const char *path, struct client_entry *re
 		return r;
 	if (!S_ISDIR(ret->mode))
 		return err_set(&job->client.error, -ENOTDIR, "\"%s\" is a file. Name a folder.",
-			       basename(path));
+			       path_name(path));
 	if (!client_may(&job->client, ret, R_OK | X_OK))
 		return err_set(&job->client.error, -EACCES,
 			       "The permissions of \"%s\" do not let you list it. Its owner can "
 			       "change them with chmod in files/.",
-			       basename(path));
+			       path_name(path));
 	return 0;
 }
 
@@ -276,7 +277,7 @@ static int reply_list(struct job *job)
 		if (r < 0 && !is_partial)
 			goto out;
 	}
-	name = basename((const char *)path.data);
+	name = path_name((const char *)path.data);
 	object = files_describe(job, &entry);
 	if (json_object_set_new(object, "name", files_escape(name)) < 0 ||
 	    (S_ISDIR(entry.mode) &&

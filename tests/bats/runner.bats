@@ -17,7 +17,7 @@ setup() {
 	cd "$S/project" || return
 	cp "$project/test" .
 	cp "$project"/tests/lib/*.sh tests/lib/
-	for program in "$S"/bin/{ninja,unshare,go} packages/cross.sh tests/fuzz/run.sh; do
+	for program in "$S"/bin/{ninja,unshare,go} packages/cross.sh tests/{fuzz/run,package/musl}.sh; do
 		stand_in "$program" :
 	done
 	stand_in packages/install.sh 'packages_install() { :; }'
