@@ -50,12 +50,18 @@ int session_new(struct fuse_args *args, const struct fuse_lowlevel_ops *ops, voi
 
 /* ---- mounting ---- */
 
-/* Warns if the mount hides files, and names one of them. */
-static void warn_of_files(DIR *dir, const char *path)
+/* Warns if the mount hides files, and names one of them. "git clone" in the home folder puts the
+ * sources at the default mount point. They may stay there, but nobody may delete them through the
+ * mount of a peer. packages/user-install prints the same line. */
+static void warn_of_files(DIR *dir, const char *path, bool is_peer)
 {
 	const struct dirent *entry = path_next_entry(dir);
 
-	if (entry)
+	if (is_peer && faccessat(dirfd(dir), "packages/user-install", F_OK, 0) == 0)
+		log_warn("%s is the source folder and the mount point: deleting it while pinfs "
+			 "runs removes all your folders on all machines",
+			 path);
+	else if (entry)
 		log_warn("%s is not empty: until pinfs stops, the mount hides its files, such as "
 			 "%s. They have no effect on the pins: move them away, or choose another "
 			 "mount point",
@@ -79,7 +85,7 @@ static int mount_at(struct fuse_session *session, const char *path, struct hidde
 	below = opendir(path); /* fails if this user may not read it */
 	r = fuse_session_mount(session, path);
 	if (below && r == 0)
-		warn_of_files(below, path);
+		warn_of_files(below, path, ret_hidden != NULL);
 	if (below && r == 0 && ret_hidden)
 		hidden_files_find(dirfd(below), ret_hidden);
 	if (below && closed)

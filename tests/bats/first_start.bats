@@ -77,9 +77,17 @@ typed() {
 	source_folder "$HOME/pinfs"
 	"$HOME/pinfs/run" </dev/null >"$M.log" 2>&1 3>&- &
 	wait_for 20 test -e "$HOME/pinfs/pins"
-	grep -F "$HOME/pinfs is not empty: until pinfs stops, the mount hides its files" "$M.log"
 	grep -F "configuration written to $HOME/.ipfs-cluster/service.json" "$M.log"
 	stop_pid $!
+}
+
+@test "./run in a clone at the mount point says in one line what deleting that folder would do" {
+	source_folder "$HOME/pinfs"
+	"$HOME/pinfs/run" </dev/null >"$M.log" 2>&1 3>&- &
+	wait_for 20 test -e "$HOME/pinfs/pins"
+	stop_pid $!
+	[ "$(grep -c "$HOME/pinfs is the source folder .* deleting it .* removes all your folders on all machines$" "$M.log")" = 1 ]
+	fails grep -E 'is not empty|move them away' "$M.log"
 }
 
 @test "the commands of messages and ./run itself work while the mount hides the source folder" {

@@ -181,3 +181,15 @@ main_pid() {
 	[ ! -e "$home/data" ]
 	[ ! -e "$home/.local/lib" ]
 }
+
+@test "./run --install in a clone at the mount point says in one line what deleting that folder would do" {
+	local line="is the source folder and the mount point: deleting it while pinfs runs removes all your folders on all machines"
+	run -0 as user "$source/run" --install
+	[[ $output != *"source folder"* ]]
+	source_folder "$home/pinfs"
+	run -0 as user "$home/pinfs/run" --install
+	[ "$(grep "source folder" <<<"$output")" = "$home/pinfs $line" ]
+	ln -s pinfs "$home/link"
+	run -0 as user "$home/pinfs/run" --install "$home/link/"
+	[ "$(grep "source folder" <<<"$output")" = "$home/pinfs $line" ]
+}
