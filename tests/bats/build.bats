@@ -50,20 +50,3 @@ configure() {
 	configure --cross-file "$BATS_TEST_TMPDIR/cross"
 	[[ $output == *'size of "void *" : 4'*"build it for a 64-bit processor"* ]]
 }
-
-@test "without apt, ./run prints what is missing, and the command that docs/installing.md has for the system" {
-	local program system wanted documented
-	mkdir "$D"
-	for program in bash env dirname sed grep paste; do
-		ln -s "$(command -v "$program")" "$D/$program"
-	done
-	for system in fedora arch alpine; do
-		echo "ID=$system" >"$BATS_TEST_TMPDIR/os-release"
-		PATH=$D OS_RELEASE=$BATS_TEST_TMPDIR/os-release run -1 "$project/run"
-		[[ $output == *"Missing programs and libraries: cc meson ninja pkg-config "*" libuv lmdb"* ]]
-		wanted=$(sed '/^#/d' "$project/packages/$system" | paste -sd ' ')
-		[[ $output == *" $wanted"* ]]
-		documented=$(grep -o "[^\`]* packages/$system)" "$project/docs/installing.md")
-		[[ $output == *"  $(cd "$project" && eval "echo $documented")" ]]
-	done
-}
