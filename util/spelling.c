@@ -203,6 +203,46 @@ static bool has_whole_year(const char *from, const char *end, const struct tm *t
 	return memmem(from, (size_t)(end - from), year, (size_t)n);
 }
 
+/* Returns the number that the next two bytes of @text spell, or -1. */
+static int two_digits(const char *text)
+{
+	return strspn(text, "0123456789") < 2 ? -1 : (text[0] - '0') * 10 + (text[1] - '0');
+}
+
+/* Reads a time zone such as "Z", "+01", "+0100" or "+01:00". Returns its end, or NULL. */
+static const char *scan_zone(const char *text, long *ret_offset)
+{
+	const char *end;
+	int hours, minutes;
+
+	while (isspace((unsigned char)*text))
+		text++;
+	if (*text == 'Z') {
+		*ret_offset = 0;
+		return text + 1;
+	}
+	if ((*text != '+' && *text != '-') || (hours = two_digits(text + 1)) < 0)
+		return NULL;
+	end = text + 3 + (text[3] == ':');
+	minutes = two_digits(end);
+	if (minutes >= 60)
+		return NULL;
+	*ret_offset = (hours * 3600L + (minutes < 0 ? 0 : minutes * 60L)) * (*text == '-' ? -1 : 1);
+	return minutes < 0 ? end : end + 2;
+}
+
+/* Works like strptime, whose "%z" musl lacks or limits. Only literal text may precede "%z". */
+static const char *scan(const char *text, const char *format, struct tm *tm)
+{
+	const char *zone = strstr(format, "%z");
+
+	if (!zone) /* musl would take "+0100" for a year. */
+		return *text == '+' || *text == '-' ? NULL : strptime(text, format, tm);
+	if (strncmp(text, format, (size_t)(zone - format)) != 0)
+		return NULL;
+	return scan_zone(text + (zone - format), &tm->tm_gmtoff);
+}
+
 /* Moves @cursor behind the longest text there that is in one of the formats. */
 static bool take(const char **cursor, const struct part *part, struct moment *moment)
 {
@@ -212,7 +252,7 @@ static bool take(const char **cursor, const struct part *part, struct moment *mo
 
 	for (const char *const *format = part->formats; *format; format++) {
 		struct tm tm = before;
-		const char *end = strptime(*cursor, *format, &tm);
+		const char *end = scan(*cursor, *format, &tm);
 
 		if (!end || end < longest || isdigit((unsigned char)*end) ||
 		    labs(tm.tm_gmtoff) >= 24L * 3600 ||
