@@ -7,7 +7,7 @@
 #   tests/peers/build.sh go                     builds the Go programs faster, without inlining; benchmarks build them again
 #   tests/peers/build.sh jq                     takes a later jq than 1.6 from conda-forge, if micromamba is installed
 #   tests/peers/build.sh kubo-module VERSION    builds that Kubo from its Go module, as bin/ipfs-VERSION
-#   tests/peers/build.sh kubo-versions          prints the oldest and the newest supported version of Kubo
+#   tests/peers/build.sh kubo-versions          prints the oldest supported version of Kubo, the downloaded and the newest one
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p bin
@@ -46,8 +46,10 @@ kubo() {
 }
 
 kubo_versions() {
-	sed -n 's/^#define KUBO_VERSION_OLDEST "\(.*\)"$/\1/p' ../../ipfs/kubo_version.h | grep .
-	sed -n 's/^[0-9a-f]*  kubo_v\(.*\)_linux-amd64.*/\1/p' ../../packages/kubo.sha512 | grep .
+	local oldest downloaded newest=0.43.2
+	oldest=$(sed -n 's/^#define KUBO_VERSION_OLDEST "\(.*\)"$/\1/p' ../../ipfs/kubo_version.h | grep .)
+	downloaded=$(sed -n 's/^[0-9a-f]*  kubo_v\(.*\)_linux-amd64.*/\1/p' ../../packages/kubo.sha512 | grep .)
+	printf '%s\n' "$oldest" "$downloaded" "$newest" | sort -uV
 }
 
 # compile_kubo VERSION FILE: stores Kubo in FILE. Without the tag, a dependency refuses a Go that is newer than it.
