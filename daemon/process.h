@@ -9,9 +9,9 @@
 
 #include "util/err.h"
 
-/* Installs a SIGBUS handler that logs which memory-mapped file is unreadable, and exits. The kernel
+/* Installs a SIGBUS handler that logs which memory-mapped file has failed, and exits. The kernel
  * sends SIGBUS if such a file (data.mdb, or a store of ipfs-cluster-service) is truncated or its
- * disk fails. Call this function before opening a store. */
+ * disk fails, or if a write to one finds no space. Call this function before opening a store. */
 void process_explain_bus_errors(void);
 
 /* Checks that enough threads can be created, and starts libuv's thread pool. Without the check,

@@ -16,6 +16,7 @@ teardown() {
 
 # hold: blocks all commits until release.
 hold() {
+	[ -s "$C/lmdb/lock.mdb" ] || skip "no other program can reach the lock table of a store on this disk"
 	rm -f "$BATS_TEST_TMPDIR/held"
 	python3 "$BATS_TEST_DIRNAME/lib/hold-writer.py" "$C/lmdb" >"$BATS_TEST_TMPDIR/held" 3>&- &
 	holder=$!

@@ -166,6 +166,7 @@ cpio_over() {
 
 # While the disk does not respond, a program writes the pin, and another one removes it and fails to write it again.
 @test "a refused edit restores the document that it removed, also one that was written just before" {
+	[ -s "$C/lmdb/lock.mdb" ] || skip "no other program can reach the lock table of a store on this disk"
 	python3 "$BATS_TEST_DIRNAME/lib/hold-writer.py" "$C/lmdb" >held 3>&- &
 	wait_for 5 grep -q held held
 	timeout $((20 * PINFS_SLOW)) python3 - "$pin" $! "$M/README" <<-'END'

@@ -65,3 +65,15 @@ TEST(a_network_or_fuse_file_system_that_reports_no_free_inode_is_not_full)
 	assert_int_equal(600, free_without_inodes_on(NFS_SUPER_MAGIC));
 	assert_int_equal(0, free_without_inodes_on(EXT4_SUPER_MAGIC));
 }
+
+TEST(btrfs_zfs_and_bcachefs_copy_on_write)
+{
+	static const unsigned types[] = { BTRFS_SUPER_MAGIC, 0x2fc12fc1, 0xca451a4e };
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++) {
+		file_system_type = (int)types[i];
+		assert_true(disk_space_copies_on_write("."));
+	}
+	file_system_type = EXT4_SUPER_MAGIC;
+	assert_false(disk_space_copies_on_write("."));
+}

@@ -24,9 +24,31 @@ static void check_numbers(const char *folder, bool in_file)
 	assert_int_equal(0, s.len);
 }
 
+static bool copies_on_write;
+
+bool __wrap_disk_space_copies_on_write(const char *path);
+bool __wrap_disk_space_copies_on_write(const char *path)
+{
+	return copies_on_write;
+}
+
 TEST(a_large_array_is_stored_in_a_file)
 {
 	check_numbers("/tmp", true);
+}
+
+TEST(on_a_disk_that_copies_on_write_an_array_stays_on_the_heap_up_to_the_limit)
+{
+	struct spool spool = { .folder = "/tmp" };
+
+	copies_on_write = true;
+	check_numbers("/tmp", false);
+	assert_int_equal(0, spool_reserve(&spool, SPOOL_HEAP_MAX));
+	assert_false(spool.in_file);
+	assert_int_equal(0, spool_reserve(&spool, SPOOL_HEAP_MAX + 1));
+	assert_true(spool.in_file);
+	spool_deinit(&spool);
+	copies_on_write = false;
 }
 
 TEST(an_array_stays_on_the_heap_if_no_file_can_be_created)
