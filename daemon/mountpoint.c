@@ -29,6 +29,10 @@
 #define NOTE "mounted"
 #define NOTE_MAX (PATH_MAX + 100)
 
+/* An empty folder in the data folder. It becomes the mount point if the disk has no room for a new
+ * folder, since a rename needs none. */
+#define SPARE "spare-mount-point"
+
 /* ---- finding ---- */
 
 static struct path default_path(void)
@@ -242,13 +246,28 @@ static bool identify(const char *path, struct mountpoint *ret)
 	return true;
 }
 
+/* Makes an empty mount point the spare, because the disk may still be full at the next start. A
+ * rename needs write permission for the moved folder. */
+static void keep_as_spare(const struct mountpoint *mountpoint)
+{
+	const struct path spare = path_in(mountpoint->folder_without_spare, SPARE);
+
+	if (chmod(mountpoint->path, MODE) < 0)
+		return;
+	if (!path_is_empty(mountpoint->path) || rename(mountpoint->path, spare.s) < 0)
+		chmod(mountpoint->path, 0);
+}
+
 void mountpoint_remove(const struct mountpoint *mountpoint)
 {
 	struct mountpoint now;
 
-	if (mountpoint->created > 0 && identify(mountpoint->path, &now) &&
-	    now.inode == mountpoint->inode && now.born_ns == mountpoint->born_ns)
-		remove_folders(mountpoint->path, mountpoint->created);
+	if (mountpoint->created == 0 || !identify(mountpoint->path, &now) ||
+	    now.inode != mountpoint->inode || now.born_ns != mountpoint->born_ns)
+		return;
+	if (mountpoint->folder_without_spare)
+		keep_as_spare(mountpoint);
+	remove_folders(mountpoint->path, mountpoint->created);
 }
 
 /* Restores the mode of an empty mount point that a former version has left without permissions.
@@ -277,11 +296,26 @@ static void leave(const struct mountpoint *mountpoint)
 		mountpoint_remove(mountpoint);
 }
 
-static int create(struct mountpoint *mountpoint, struct err *e)
+/* Creates the folder @path and its parents. @data_folder may be NULL. */
+static int make_folders(const char *path, const char *data_folder, struct err *e)
+{
+	const int r = path_mkdirs(path, MODE, e);
+
+	if (r != -ENOSPC && r != -EDQUOT)
+		return r;
+	if (data_folder && rename(path_in(data_folder, SPARE).s, path) == 0)
+		return 0;
+	return err_set(e, r,
+		       "cannot create the mount point %s: %s. Free some space there, or name "
+		       "an empty folder that exists",
+		       path, strerror(-r));
+}
+
+static int create(struct mountpoint *mountpoint, const char *data_folder, struct err *e)
 {
 	char path[PATH_MAX];
 	int missing = resolve(mountpoint->path, path, e);
-	int r = missing > 0 ? path_mkdirs(path, MODE, e) : missing;
+	int r = missing > 0 ? make_folders(path, data_folder, e) : missing;
 	char *real = r < 0 ? NULL : realpath(path, NULL);
 
 	if (r == 0 && !real)
@@ -321,8 +355,11 @@ int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, st
 	}
 	free(former.path);
 	if (is_folder)
-		r = create(mountpoint, e);
-	if (data_folder && r == 0)
-		write_note(data_folder, is_folder ? mountpoint : NULL);
-	return r;
+		r = create(mountpoint, data_folder, e);
+	if (r < 0 || !data_folder)
+		return r;
+	write_note(data_folder, is_folder ? mountpoint : NULL);
+	if (is_folder && mkdir(path_in(data_folder, SPARE).s, MODE) < 0 && errno != EEXIST)
+		mountpoint->folder_without_spare = data_folder;
+	return 0;
 }

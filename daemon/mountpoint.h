@@ -4,7 +4,8 @@
  * 0, so that after a crash no program mistakes the bare folder for a mount without pins.
  *
  * The file "mounted" in the data folder records the mount point, for the cleanup after a crash and
- * for processes that find the configuration locked.
+ * for processes that find the configuration locked. The data folder also has a spare empty folder,
+ * which serves as the mount point on a full disk, and goes back there after the unmount.
  *
  * Threads: the main thread, unless a function says otherwise.
  * Ownership: the caller owns the struct, and frees its path.
@@ -28,6 +29,9 @@ struct mountpoint {
 	unsigned long long inode;
 	/* The creation time of the mount point, or 0 if the file system does not report it. */
 	long long born_ns;
+	/* The argument @data_folder of mountpoint_create if that folder had no room for a spare,
+	 * and otherwise NULL. Only then does mountpoint_remove touch that disk, which may hang. */
+	const char *folder_without_spare;
 	/* Private to mountpoint.c, which also reads the file "mounted" into this struct. True if
 	 * that file has the format of older releases: only a path, without the three fields above.
 	 * Those releases could leave the mount point behind with mode 0. So if this flag is set and
@@ -56,7 +60,7 @@ int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
  * mount point and was killed, that folder still exists. The function removes the folder, unless
  * this run mounts at the same path.
  *
- * If @data_folder is NULL, the function neither reads nor writes a record.
+ * If @data_folder is NULL, the function neither reads nor writes a record, and uses no spare.
  */
 int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e);
 
