@@ -117,6 +117,16 @@ warns() {
 	printf 'POST /api/v0/cat?arg=%s HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n' "$cid" >&4
 	rpc 5001 id
 
+	stage "clients that leak connections leave pinfs most of its descriptors"
+	prlimit --pid "$(pgrep -o -x pinfs)" --nofile=256:
+	python3 -S -c 'import socket, subprocess, sys
+held = [socket.socket() for _ in range(200)]
+for client in held:
+    client.settimeout(0.01)
+    client.connect_ex(("127.0.0.1", 5001))
+subprocess.run(["bash", "-ec", "for n in 1 2 3; do echo $n >leak; sync .; done"], cwd=sys.argv[1], check=True)' "$HOME/pinfs/files/notes"
+	wait_for 60 rpc 5001 id
+
 	stage "Kubo crashes, and leaves its socket behind"
 	kill -KILL "$(pgrep -x -P "$(<"$log.pid")" ipfs)"
 	wait_for 60 grep "^Kubo has crashed" "$log"
