@@ -1,9 +1,11 @@
 #include "content/reserve.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "content/internal.h"
+#include "ipfs/kubo_fault.h"
 #include "store/versions/records.h"
 #include "util/clock.h"
 #include "util/disk_space.h"
@@ -17,20 +19,27 @@
 #define NEEDED_MS 2000
 #define RETRY_MS (10 * 60 * 1000) /* Some file systems cannot reserve space. */
 
-/* A reboot is a common answer to a full disk, and Kubo cannot start without writing. */
+bool content_delete_reserve(const char *data_folder)
+{
+	return unlink(path_in(data_folder, RESERVE_FILE).s) == 0;
+}
+
+/* A reboot is a common answer to a full disk, and Kubo cannot start without writing. Only an
+ * allocation shows a quota. */
 void reserve_init(struct content *content)
 {
+	const char *folder = content->data_folder;
 	struct disk_space disk;
 
-	if (content->data_folder && disk_space_measure(content->data_folder, &disk) &&
-	    disk.free < RESERVE_MIN)
+	if (folder && path_find(folder, RESERVE_FILE) == 1 && disk_space_measure(folder, &disk) &&
+	    (disk.free < RESERVE_MIN || disk_space_try(folder, RESERVE_MIN) < 0))
 		reserve_release(content);
 }
 
 bool reserve_release(struct content *content)
 {
 	atomic_store(&content->reserve.is_held, false);
-	return content->data_folder && unlink(path_in(content->data_folder, RESERVE_FILE).s) == 0;
+	return content->data_folder && content_delete_reserve(content->data_folder);
 }
 
 void reserve_note_need(struct content *content)
@@ -65,6 +74,10 @@ void content_renew_reserve(struct content *content)
 	uint64_t bytes;
 	int fd;
 
+	if (kubo_fault_quota_ms() != 0 && store_writable(content->store) == -EDQUOT) {
+		reserve_release(content);
+		atomic_store(&reserve->next_ms, clock_mono_ms() + RETRY_MS);
+	}
 	if (!content->data_folder || atomic_load(&reserve->is_held) || reserve_is_needed(content) ||
 	    clock_mono_ms() < atomic_load(&reserve->next_ms) ||
 	    !(atomic_load(&content->used) || has_records(content)) ||
@@ -74,6 +87,11 @@ void content_renew_reserve(struct content *content)
 	bytes = bytes > RESERVE_MIN ? bytes : RESERVE_MIN;
 	if (disk.free < FREE_TIMES * bytes)
 		return;
+	if (path_lacks(content->data_folder, RESERVE_FILE) &&
+	    disk_space_try(content->data_folder, FREE_TIMES * bytes) == -EDQUOT) {
+		atomic_store(&reserve->next_ms, clock_mono_ms() + RETRY_MS);
+		return;
+	}
 	/* The flag is set first, so that a release meanwhile leads to another renewal. */
 	atomic_store(&reserve->is_held, true);
 	fd = path_open_own(path_in(content->data_folder, RESERVE_FILE).s, O_WRONLY | O_CREAT, 0600,

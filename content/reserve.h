@@ -3,6 +3,9 @@
  * folder and giving up its versions both write to the log, the store and Kubo before any block is
  * deleted, so they would fail on a disk that another program has filled.
  *
+ * pinfs stops before a disk is full, but it cannot see a quota coming. So the reserve is also
+ * released if Kubo and the store have both exceeded one, because ending versions needs commits.
+ *
  * The reserve is a file that outlasts the process, since the disk can fill while pinfs is stopped.
  * Only a peer that has used or held a folder has one.
  *

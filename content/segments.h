@@ -29,6 +29,10 @@ struct segments {
 	int fds[2];
 	bool has_new_names; /* Files may have been created since log/ was last synced. */
 	bool has_ballast;
+	/* -ENOSPC or -EDQUOT after a write has lacked space, and otherwise 0. statvfs does not show
+	 * a quota, and btrfs shows more than it has. So the disk then counts as full until an
+	 * allocation proves otherwise. That leaves the space of the ballast to the store. */
+	int refusal;
 	int close_error; /* A file system such as NFS reports a failed write only to close(2). */
 	/* The segment that was last synced, and the sizes that its two files had then. */
 	uint32_t synced;
@@ -39,7 +43,9 @@ struct segments {
 	void (*end_wait)(void *arg);
 	/* Returns how many free bytes of the disk the log must not use. It may be NULL. */
 	uint64_t (*floor)(void *arg);
-	void *arg; /* the argument of the three callbacks */
+	/* Is called when a write exceeds a quota after the disk has had room. It may be NULL. */
+	void (*on_quota)(void *arg);
+	void *arg; /* the argument of the callbacks */
 };
 
 /* The disk functions for the redo log. Their first argument is a struct segments. */
@@ -61,5 +67,8 @@ void segments_close(struct segments *segments);
 uint64_t segments_size(const struct segments *segments);
 
 /* Creates a ballast file of @bytes, or deletes it if @bytes is 0. Releases the lock meanwhile, and
- * ignores failures. */
+ * ignores failures, except that a quota counts as a refusal. */
 void segments_set_ballast(struct segments *segments, uint64_t bytes);
+
+/* Acts as if a write had exceeded a quota: deletes the ballast, and sets segments.refusal. */
+void segments_yield_to_quota(struct segments *segments);

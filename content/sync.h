@@ -14,7 +14,8 @@
  *   - A program that writes waits if the disk or the memory is full, because changes take up both
  *     until they are safe.
  *
- * Threads: call the functions from a task, except for sync_store_all and sync_disk_floor.
+ * Threads: call the functions from a task, except for sync_store_all, sync_disk_floor and
+ * sync_note_quota.
  */
 #pragma once
 
@@ -73,3 +74,7 @@ int sync_pace_writer(struct content_task *task);
  * result is 0 unless the log shares the disk with a Kubo repository that pinfs created. @arg is the
  * struct content. */
 uint64_t sync_disk_floor(void *arg);
+
+/* Notes that the log of the content @arg has exceeded a quota. So has a Kubo on the same disk,
+ * which thus stops before it takes the space of the ballast. */
+void sync_note_quota(void *arg);

@@ -5,6 +5,7 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "content/segments.h"
@@ -209,6 +210,28 @@ TEST_WITH(a_failed_sync_stays_failed_and_the_unsynced_bytes_are_written_again, f
 	assert_int_equal(-EIO, redo_sync(&log.redo));
 	assert_in_range(io_faults_written(), DATA_BYTES + 1, 2 * DATA_BYTES - 1);
 	assert_int_equal(-EIO, redo_sync(&log.redo));
+	log_close(&log);
+}
+
+TEST_WITH(a_sync_without_a_free_descriptor_can_be_repeated, folder_make, folder_remove)
+{
+	struct rlimit limit, none;
+	struct log log;
+	int r;
+
+	assert_int_equal(0, log_open(&log, *state));
+	change(&log, 0);
+	assert_int_equal(0, getrlimit(RLIMIT_NOFILE, &limit));
+	none = (struct rlimit){ .rlim_cur = 0, .rlim_max = limit.rlim_max };
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &none));
+	r = redo_sync(&log.redo);
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &limit));
+	assert_int_equal(-EMFILE, r);
+	assert_true(log.redo.synced < log.redo.changed);
+	assert_true(log.segments.has_new_names);
+
+	assert_int_equal(0, redo_sync(&log.redo));
+	assert_true(log.redo.synced >= log.redo.changed);
 	log_close(&log);
 }
 

@@ -58,3 +58,16 @@ TEST(only_a_successful_pin_shows_that_a_write_error_has_ended)
 		assert_int_equal(KUBO_FAULT_STUCK, kubo_fault_take().kind);
 	}
 }
+
+#define OVER_QUOTA "write /r/blocks/.temp/temp-2: disk quota exceeded"
+
+TEST(an_exceeded_quota_counts_only_if_no_name_can_have_made_the_error)
+{
+	kubo_fault_note("pin/add?arg=x", "write /r/blocks/.temp/temp-2" NO_SPACE);
+	kubo_fault_note("pin/add?arg=x", "no link named \"" OVER_QUOTA "\"");
+	kubo_fault_note("add?pin=true", OVER_QUOTA);
+	kubo_fault_note("resolve?arg=x", OVER_QUOTA);
+	assert_int_equal(0, kubo_fault_quota_ms());
+	kubo_fault_note("dag/import?pin-roots=false", OVER_QUOTA);
+	assert_int_not_equal(0, kubo_fault_quota_ms());
+}

@@ -275,3 +275,25 @@ TEST(a_small_pin_is_not_blamed_for_the_room_that_others_took)
 	room_note_miss(&miss, MB, 80 * MB, 80 * MB);
 	assert_int_equal(ROOM_WATCHED, room_admit(&room, MB, &miss));
 }
+
+TEST(an_exceeded_quota_is_the_size_of_the_disk)
+{
+	struct room room = small_disk(30 * MB, 0);
+
+	room_apply_quota(&room, 30 * MB);
+	assert_true(room.is_quota_bound);
+	assert_int_equal(-3 * MB, room_for_users(&room));
+
+	room = small_disk(10 * MB, 0); /* after a collection */
+	room_apply_quota(&room, 30 * MB);
+	assert_int_equal(17 * MB, room_for_users(&room));
+}
+
+TEST(a_quota_does_not_count_while_the_disk_is_fuller)
+{
+	struct room room = small_disk(10 * MB, 85 * MB);
+
+	room_apply_quota(&room, 30 * MB);
+	assert_false(room.is_quota_bound);
+	assert_int_equal(5 * MB, room.disk_free);
+}
