@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Uploads during failures: Kubo is down, slow or full, or pinfs is killed.
-# bats file_tags=asan
+# bats file_tags=asan,btrfs-release
 load lib/common
 load lib/http
 
@@ -298,7 +298,7 @@ uploads_until_end() {
 # bats test_tags=root
 @test "if Kubo's disk is full, the client gets an error, and nothing is pinned" {
 	kubo_stop
-	mount -t tmpfs -o size=20m blocks "$IPFS_PATH/blocks" || skip "no file systems can be mounted here"
+	small_disk_mount "$IPFS_PATH/blocks" 20m exact || skip "no file systems can be mounted here"
 	kubo_start
 	head -c 60M /dev/urandom >large
 	api POST "/add?cid-version=1" -F file=@large >answer

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # crdt.batching: acknowledged changes are durable and visible before they are sent to other peers in a delta.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {

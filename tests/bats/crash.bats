@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The peer is killed at random moments, PINFS_CRASH_ROUNDS times for each kind of work: acknowledged
 # changes survive, others are made completely or not at all.
-# bats file_tags=tsan-release
+# bats file_tags=tsan-release,btrfs
 load lib/common
 
 setup_file() {
@@ -72,7 +72,7 @@ on_small_disk() {
 	pinfs_stop "$M"
 	small=$BATS_FILE_TMPDIR/small
 	mkdir -p "$small"
-	mount -t tmpfs -o "size=$1" none "$small" || skip "a small file system cannot be mounted here"
+	small_disk_mount "$small" "$1" || skip "a small file system cannot be mounted here"
 	cp -a "$C" "$small/c"
 }
 
@@ -205,11 +205,11 @@ edited_in() {
 	pinfs_start "$(mnt 3)" "$small/c"
 	third=$(mnt 3)
 	touch "$third/pins/$(cid_of kept).json"
-	head -c 100m /dev/zero >"$small/filler" 2>/dev/null || true
+	filler_write "$small/filler"
 	dump_lines 20000 >"$BATS_TEST_TMPDIR/dump"
 	refused "No space left on device" import_dump "$BATS_TEST_TMPDIR/dump" "$third"
 	[ -e "$third/pins/$(cid_of kept).json" ]
-	rm "$small/filler"
+	filler_remove "$small/filler"
 	touch "$third/pins/$(cid_of after).json"
 	pins_are 2 "$third"
 	pinfs_stop "$third"
@@ -230,7 +230,7 @@ edited_in() {
 	touch "$fourth/pins/$(cid_of kept).json"
 	pinfs_stop "$fourth"
 	python3 "$BATS_TEST_DIRNAME/lib/compact.py" "$small/c/lmdb"
-	head -c 100m /dev/zero >"$small/filler" 2>/dev/null || true
+	filler_write "$small/filler"
 
 	pinfs_start "$fourth" "$small/c"
 	pins_are 1 "$fourth"
@@ -241,7 +241,7 @@ edited_in() {
 for folder in [os.open(sys.argv[1], os.O_RDONLY) for _ in range(64)]:
     assert len(os.listdir(folder)) == 1' "$fourth/pins"
 
-	rm "$small/filler"
+	filler_remove "$small/filler"
 	touch "$fourth/pins/$(cid_of after).json"
 	pins_are 2 "$fourth"
 	pinfs_kill9 "$fourth"
@@ -293,12 +293,12 @@ for folder in [os.open(sys.argv[1], os.O_RDONLY) for _ in range(64)]:
 		if [[ $output == *"timed out"* ]]; then
 			why_says "will be completed as soon as possible" "$third"
 			# What the merge needed only for a moment; it may be finished before that is full.
-			cat /dev/zero >>"$small/filler" || true
+			filler_write "$small/filler"
 			! refused "Device or resource busy" touch "$third/pins/$(cid_of "later$left").json" || break
 		fi
-		rm "$small/filler"
+		filler_remove "$small/filler"
 	done
-	rm "$small/filler" # which is there only if the merge had to wait
+	filler_remove "$small/filler" # which is there only if the merge had to wait
 	wait_for 20 pins_are $((pins + 20000)) "$third"
 	cmp "$third/state/export" "$third/state/import"
 	touch "$third/pins/$(cid_of later).json"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Damaged data files, and copies of the configuration folder of a running peer.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {

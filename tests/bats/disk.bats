@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Small, full, read-only and missing disks.
-# bats file_tags=root
+# bats file_tags=root,btrfs
 load lib/common
 
 setup() {
@@ -21,7 +21,7 @@ teardown() {
 
 # disk SIZE: creates a peer on a file system of that size.
 disk() {
-	mount -t tmpfs -o "size=$1" disk "$D" || skip "no file systems can be mounted here"
+	small_disk_mount "$D" "$1" || skip "no file systems can be mounted here"
 	pinfs_init "$C"
 	pinfs_start "$M" "$C"
 }
@@ -58,9 +58,9 @@ pin_new() {
 	disk 24m
 	pins_fill 200
 	rm "$M/pins/$(cids <"$exported" | head -n 1).json"
-	cat /dev/zero >"$D/other" 2>/dev/null || true
+	filler_write "$D/other"
 	run ! pin_new 400 full
-	rm "$D/other"
+	filler_remove "$D/other"
 	pin_new 20 after
 }
 
@@ -159,7 +159,7 @@ pin_new() {
 # full_and_not_ready: fills the disk, also with what the peer has released since the last time, and uses up the
 # free pages of data.mdb.
 full_and_not_ready() {
-	cat /dev/zero >>"$D/other" 2>/dev/null || true
+	filler_write "$D/other"
 	jq -n '{metadata: {text: ("x" * 100000)}}' >"$M/pins/$(cid_of "at $EPOCHREALTIME").json" || true
 	grep -qx 0 "$M/health/ready"
 }
@@ -169,7 +169,7 @@ full_and_not_ready() {
 	wait_for 10 grep -qx 1 "$M/health/ready"
 	wait_for 20 full_and_not_ready
 	wait_for 20 grep -F "cannot write to $C" "$M/health/problems"
-	rm "$D/other"
+	filler_remove "$D/other"
 	wait_for 20 grep -qx 1 "$M/health/ready"
 	wait_for 20 fails grep -F "cannot write" "$M/health/problems"
 	touch "$M/pins/$(cid_of again).json"
@@ -207,7 +207,7 @@ full_and_not_ready() {
 	local kubo=$BATS_FILE_TMPDIR/kubo
 	C=$BATS_TEST_TMPDIR/cfg
 	kubo_init
-	mount -t tmpfs -o size=16m disk "$D" || skip "no file systems can be mounted here"
+	small_disk_mount "$D" 16m || skip "no file systems can be mounted here"
 	mv "$kubo" "$D/kubo"
 	ln -s "$D/kubo" "$kubo"
 	kubo_start
@@ -215,10 +215,10 @@ full_and_not_ready() {
 	config_set "$C" '.cluster.pin_recover_interval = "1s"'
 	pinfs_start "$M" "$C"
 	kubo_add "some content"
-	cat /dev/zero >"$D/filler" 2>/dev/null || true
+	filler_write "$D/filler"
 	touch "$M/pins/$(cid_of "some content").json"
 	wait_for 20 grep "Kubo's disk is full" "$M/health/problems"
-	rm "$D/filler"
+	filler_remove "$D/filler"
 	kubo_stop
 	kubo_start
 	wait_for 30 status_is "$(cid_of "some content")" pinned

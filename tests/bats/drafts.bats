@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/: when a file that a program writes from scratch gets into versions, and how a user learns that it has not.
-# bats file_tags=asan
+# bats file_tags=asan,btrfs-release
 load lib/common
 load lib/ipfs
 

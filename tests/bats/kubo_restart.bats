@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # pinfs-kubo starts a Kubo again that has crashed or cannot work, but not one that the user has stopped.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {
@@ -145,7 +146,7 @@ run_peer() {
 # bats test_tags=root
 @test "Kubo stores again when its full disk has room, whether it ran or could not start" {
 	mkdir "$HOME/disk"
-	mount -t tmpfs -o size=200m disk "$HOME/disk"
+	small_disk_mount "$HOME/disk" 200m
 	export IPFS_PATH=$HOME/disk/kubo
 	pinfs --init
 	supervise
@@ -154,20 +155,20 @@ run_peer() {
 	stores first
 
 	stage "pins fill the last page of Kubo's journal"
-	fails cp /dev/zero "$HOME/disk/junk"
+	filler_write "$HOME/disk/junk"
 	curl -sm 30 -X POST "http://127.0.0.1:5001/api/v0/pin/add?arg=bafkqaalb&name=[1-50]" >"$HOME/answers"
 	grep -m 1 "no space left on device" "$HOME/answers"
-	rm "$HOME/disk/junk"
+	filler_remove "$HOME/disk/junk"
 	stores second
 	said 1 "^Kubo could not use its list of pins; starting it again"
 	[ ! -e "$IPFS_PATH/pins-lost" ]
 
 	stage "the disk is full at the start"
 	stop_pid "$supervisor"
-	fails cp /dev/zero "$HOME/disk/junk"
+	filler_write "$HOME/disk/junk"
 	supervise
 	wait_for 60 has_problem "Its start has failed, and is repeated .* no space left on device"
-	rm "$HOME/disk/junk"
+	filler_remove "$HOME/disk/junk"
 	stores third
 }
 

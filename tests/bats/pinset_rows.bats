@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Single damaged rows of the pinset. tests/unit/store/test_pinset_repair.c flips each bit.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {
@@ -138,14 +139,14 @@ saves_to() {
 # bats test_tags=root
 @test "a damaged pin on a full disk is repaired when there is room again" {
 	mkdir "$BATS_TEST_TMPDIR/disk"
-	mount -t tmpfs -o size=20m tmpfs "$BATS_TEST_TMPDIR/disk"
+	small_disk_mount "$BATS_TEST_TMPDIR/disk" 20m
 	C=$BATS_TEST_TMPDIR/disk/cfg
 	peer_with crdt 5
 	pinfs_stop "$M"
 	flip name
-	fails cp /dev/zero "$BATS_TEST_TMPDIR/disk/junk"
+	filler_write "$BATS_TEST_TMPDIR/disk/junk"
 	pinfs_start "$M" "$C"
-	rm "$BATS_TEST_TMPDIR/disk/junk"
+	filler_remove "$BATS_TEST_TMPDIR/disk/junk"
 	wait_for 60 pins_same "$exported"
 	pinfs_stop "$M"
 	umount "$BATS_TEST_TMPDIR/disk"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Which raft peer without data starts a cluster.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {

@@ -2,6 +2,7 @@
 # When pinfs writes its dump into Kubo's repository. The repository is a folder whose Kubo does not run.
 # tests/interop/lost_folder.bats has the recovery with a real one.
 # shellcheck disable=SC2154 # common.bash sets the variables.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {
@@ -116,18 +117,19 @@ repository_state() {
 # bats test_tags=root
 @test "the dump does not fill a nearly full disk, which is a problem until there is space" {
 	timers repo_dump_pause=100ms
-	mount -t tmpfs -o size=10M tmpfs "$IPFS_PATH"
+	small_disk_mount "$IPFS_PATH" 10m exact
 	make_repository
 	daemon_fresh
 	pin 1
 	wait_for 5 dumped 1
-	head -c 9500K /dev/zero >"$IPFS_PATH/filler"
+	head -c "$(($(df -k --output=avail "$IPFS_PATH" | tail -n 1) - 700))K" /dev/zero >"$IPFS_PATH/filler"
+	sync -f "$IPFS_PATH"
 	pin 2
 	wait_for 5 grep "cannot update the dump.*No space left on device" "$M.log"
 	stays 2 dumped 1
 	[ "$(grep -c "cannot update the dump" "$M.log")" -eq 1 ]
 	grep "dump of the pinset.*No space left on device" "$M/health/problems"
-	rm "$IPFS_PATH/filler"
+	filler_remove "$IPFS_PATH/filler"
 	wait_for 5 dumped 2
 	wait_for 5 fails grep "dump of the pinset" "$M/health/problems"
 }

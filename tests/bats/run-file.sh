@@ -3,12 +3,13 @@
 # seen outside, and no process outlives it. TAP on standard output.
 #
 #   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [JOURNEY_WITHOUT=tag] [BATS_DEADLINE=seconds] \
-#       [JOURNEY_KUBO=path/to/ipfs] tests/bats/run-file.sh FILE [bats options]
+#       [JOURNEY_KUBO=path/to/ipfs] [JOURNEY_DISKS=btrfs] tests/bats/run-file.sh FILE [bats options]
 #
 # The tests run as an ordinary user with a home folder of its own; those with the tag "root" follow as
 # root, in new namespaces. JOURNEY_AS=user runs the first alone, JOURNEY_AS=root runs all as root.
 # JOURNEY_WITHOUT leaves out the tests with that tag. JOURNEY_KUBO takes the place of tests/peers/bin/ipfs.
 # JOURNEY_QUICK_JQ=yes prefers the jq of tests/peers/build.sh to that of the system.
+# JOURNEY_DISKS=btrfs keeps all files of the tests, and their small disks, on btrfs. It needs root.
 # If the caller is not root, there is only one user ID, and all tests run as root of a user namespace.
 set -euo pipefail
 
@@ -69,7 +70,7 @@ show_project() {
 
 if [ "${1:-}" != --inside ]; then
 	[ -f "${1:-}" ] || {
-		sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+		sed -n '2,13s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
 		exit 2
 	}
 	status=0
@@ -85,7 +86,8 @@ if [ "${1:-}" != --inside ]; then
 	# The system's programs come first: the wrapper of a version manager, such as pyenv, makes each start slow.
 	# The coreutils remain those of the caller.
 	PATH=$(dirname "$(type -P cp)"):/usr/bin:$PATH
-	export PINFS JOURNEY_ACCOUNTS JOURNEY_FAILURES
+	JOURNEY_IMAGES=$accounts
+	export PINFS JOURNEY_ACCOUNTS JOURNEY_FAILURES JOURNEY_IMAGES
 	# The files of the tests are removed when the namespaces have ended, so that no process writes there.
 	as_root=()
 	[ "$(id -u)" -eq 0 ] || as_root=(unshare --user --map-root-user)
@@ -98,6 +100,9 @@ as=$2 file=$3
 shift 3
 ip link set lo up
 [ -z "${JOURNEY_KUBO:-}" ] || mount --bind "$JOURNEY_KUBO" "$here/../peers/bin/ipfs"
+# shellcheck source=tests/bats/lib/disks.bash
+. "$here/lib/disks.bash"
+[ "${JOURNEY_DISKS:-}" != btrfs ] || image_mount btrfs "$JOURNEY_ACCOUNTS" 16G
 # shellcheck source=tests/bats/lib/accounts.bash
 . "$here/lib/accounts.bash"
 becoming=()

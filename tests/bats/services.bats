@@ -224,6 +224,32 @@ damaged_list_of_pins() {
 	unit_has "$peer" ActiveState active
 }
 
+# home_on_btrfs system|user
+home_on_btrfs() {
+	local reason
+	reason=$(btrfs_unable)
+	[ -z "$reason" ] || skip "$reason"
+	image_mount btrfs "$home" 1G
+	chown 1000:1000 "$home"
+	first_boot "$1"
+	[ ! -s "$home/.ipfs-cluster/lmdb/lock.mdb" ]
+
+	stage "the end of a session, which empties /dev/shm, does not disturb the peer"
+	machine_run find /dev/shm -mindepth 1 -delete
+	stores cleaned
+
+	stage "it comes back after a kill, and boots on a full disk"
+	ctl kill -s KILL "$peer"
+	stores killed
+	machine_crash
+	filler_write "$home/download"
+	machine_boot
+	wait_for 60 alice 'grep -x killed pinfs/files/work/killed'
+	filler_remove "$home/download"
+	wait_for 60 alice 'echo later >pinfs/files/work/later'
+	stores emptied
+}
+
 # port_answers UID STATUS: Kubo's port answers that user with this status.
 port_answers() {
 	[ "$(machine_run setpriv --reuid "$1" curl -sm 20 -o /dev/null -w '%{http_code}' -X POST 127.0.0.1:5001/api/v0/id)" = "$2" ]
@@ -274,6 +300,16 @@ opts_out_and_in() {
 # bats test_tags=extended
 @test "the units of ./run --install replace a damaged list of pins at boot, and leave a stopped Kubo stopped" {
 	damaged_list_of_pins user
+}
+
+# bats test_tags=extended
+@test "the units of the system run on btrfs, also after a kill and on a full disk" {
+	home_on_btrfs system
+}
+
+# bats test_tags=extended
+@test "the units of ./run --install run on btrfs, also after a kill and on a full disk" {
+	home_on_btrfs user
 }
 
 @test "the units of the system come back after a reboot and after crashes, delay no login, and stop after the user's programs" {

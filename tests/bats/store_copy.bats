@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # What a peer does with store-copy when its store is lost or older, and what it reports.
 # shellcheck disable=SC2154 # common.bash sets the variables.
+# bats file_tags=btrfs-release
 load lib/common
 
 setup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/: what ordinary programs write there is stored in the cluster, with a real Kubo.
-# bats file_tags=long,asan
+# bats file_tags=long,asan,btrfs-release
 load lib/common
 load lib/ipfs
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # files/: the memory and the disk space of changes that are not stored yet. Each test has a peer of its own, with a
 # real Kubo.
+# bats file_tags=btrfs-release
 load lib/common
 load lib/ipfs
 
@@ -142,7 +143,7 @@ has_no_ballast() {
 # start_on_disk SIZE: starts a new peer on a file system of that size.
 start_on_disk() {
 	mkdir "$D/disk"
-	mount -t tmpfs -o "size=$1" disk "$D/disk" || skip "no file systems can be mounted here"
+	small_disk_mount "$D/disk" "$1" exact || skip "no file systems can be mounted here"
 	C=$D/disk/cfg
 	daemon_fresh
 }
@@ -185,14 +186,14 @@ start_on_disk() {
 	echo kept | tee "$D/site/page" >"$F/site/page"
 	wait_for 20 ballast_is 512
 	kubo_stop
-	refused "No space left on device" cp /dev/zero "$D/disk/other"
+	filler_write "$D/disk/other"
 	rm "$F/site/"0*
 	has_no_ballast
 	refused "No space left on device" mkdir "$F/site/more"
 	why_says "the disk with the data folder of this peer is full"
 
 	stage "it returns with the space"
-	rm "$D/disk/other"
+	filler_remove "$D/disk/other"
 	echo more | tee "$D/site/more" >"$F/site/more"
 	wait_for 20 ballast_is 512
 	kubo_start
@@ -214,4 +215,41 @@ start_on_disk() {
 	signal_kubo CONT
 	wait_for 30 sync "$F/site"
 	is_in_kubo site "$D/site"
+}
+
+# bats test_tags=root
+@test "a write that finds the disk nearly filled by another program fails, and does not wait without end" {
+	start_on_disk 256m
+	mkdir "$F/docs" "$F/other"
+	echo milk >"$F/docs/list"
+	sync "$F/docs" "$F/other"
+	wait_for 20 has_no_ballast
+	wait_for 20 test -s "$C/lmdb/reserve"
+	sync -f "$D/disk"
+	fallocate -l "$(($(df -m --output=avail "$D/disk" | tail -n 1) - 4))M" "$D/disk/other"
+	refused "No space left on device" timeout $((20 * PINFS_SLOW)) dd if=/dev/zero of="$F/other/large" bs=1M count=8
+	refused "No space left on device" timeout $((20 * PINFS_SLOW)) cp "$F/docs/list" "$F/docs/note"
+	[ "$(timeout $((20 * PINFS_SLOW)) ls "$F/docs")" = list ]
+}
+
+# without_descriptors CMD...: runs CMD while the peer can open no file.
+without_descriptors() {
+	local limit result=0
+	limit=$(prlimit --pid "$(pid_of "$M")" --nofile --output SOFT --noheadings)
+	prlimit --pid "$(pid_of "$M")" --nofile=3:
+	"$@" || result=$?
+	prlimit --pid "$(pid_of "$M")" "--nofile=${limit// /}:"
+	return "$result"
+}
+
+@test "a moment without free descriptors fails the calls of that moment, and needs no restart" {
+	daemon_fresh
+	mkdir "$F/notes" "$D/notes"
+	exec 4>>"$F/notes/list"
+	echo milk | tee "$D/notes/list" >&4
+	without_descriptors refused "Too many open files" perl -MIO::Handle -e 'open my $file, ">&=", 4; $file->sync or die "$!\n"'
+	why_says "too many open files to sync"
+	sync "$F/notes/list"
+	exec 4>&-
+	wait_for 20 is_in_kubo notes "$D/notes"
 }

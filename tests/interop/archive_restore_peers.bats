@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Saves and restores with unusual peers and blocks. Each test has new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/hosts
@@ -373,7 +373,7 @@ limit_kubo() {
 	kubo_end 1
 	mv "$(repository 1)" "$D/kubo"
 	mkdir "$(repository 1)"
-	mount -t tmpfs -o size=8m none "$(repository 1)"
+	small_disk_mount "$(repository 1)" 8m exact
 	cp -a "$D/kubo/." "$(repository 1)"
 	host_kubo 1
 	start_on_demand

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Host 1 saves a cluster to an archive. Each test has new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and read
-# bats file_tags=root,tsan-release,asan
+# bats file_tags=root,tsan-release,asan,btrfs-release
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/hosts

@@ -6,7 +6,7 @@
 #
 #   PINFS_SEED=N           the first seed; each round has the next one (default: 1)
 #   PINFS_CHAOS_ROUNDS=N   rounds, one after the other on the same cluster (default: 2)
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/chaos

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ipfs/free on two holders. Host 2 has a disk of 100 MiB for its data folder and for a Kubo repository that pinfs created.
 # shellcheck disable=SC2154 # The libraries set these variables.
-# bats file_tags=root,asan
+# bats file_tags=root,asan,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/merge
@@ -109,7 +109,7 @@ has_freed_film() {
 	film last
 	pinfs_stop "$(mnt 1)"
 	pinfs_stop "$(mnt 2)"
-	fails cp /dev/zero "$filler"
+	filler_write "$filler"
 	ours_start 2
 	[ "$(stat -f -c %a "$filler")" -gt 0 ] # Kubo could start now.
 	rm "$(files 2)/last/film"

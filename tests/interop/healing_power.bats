@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A holder with a real Kubo on a real ext4 loses its power while it fetches: pinfs(1), DURABILITY.
 # shellcheck disable=SC2154 # what the libraries set
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/merge
@@ -21,7 +21,7 @@ setup() {
 	holders_init # It detaches all mounts.
 	mkdir "$disk"
 	truncate -s 2G "$disk.image"
-	mkfs.ext4 -q "$disk.image"
+	"mkfs.${JOURNEY_DISKS:-ext4}" -q "$disk.image"
 	disk_mount || skip "no image of a file system can be mounted here"
 	for name in kubo2 c2; do
 		mv "$BATS_FILE_TMPDIR/$name" "$disk/"
@@ -37,7 +37,7 @@ teardown() {
 }
 
 disk_mount() {
-	mount -o loop,barrier=0 "$disk.image" "$disk"
+	mount -o loop,nobarrier "$disk.image" "$disk"
 }
 
 # is_on_image: whether $disk is the mount of the image. Otherwise a power failure would stop the file system below it.

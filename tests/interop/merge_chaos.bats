@@ -6,7 +6,7 @@
 #   PINFS_SEED=N            chooses the changes and the failures (default: 1)
 #   PINFS_MERGE_SECONDS=N   for how long the hosts write, in each mode (default: 30)
 # shellcheck disable=SC2154 # what the libraries set
-# bats file_tags=root,long
+# bats file_tags=root,long,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

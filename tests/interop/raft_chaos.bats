@@ -11,7 +11,7 @@
 #   PINFS_CHAOS_MEMBERS=N  peers, at least 3 (default: 5)
 #   PINFS_OTHER=PROGRAM    another pinfs, as one with another libraft: whenever a peer starts, chance
 #                          decides which of the two it is
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft
@@ -32,7 +32,7 @@ setup_file() {
 	for n in "${members[@]}"; do
 		host_add "$n"
 		mkdir "$(cfg "$n")"
-		mount -t tmpfs -o size="$DISK_SIZE" none "$(cfg "$n")"
+		small_disk_mount "$(cfg "$n")" "$DISK_SIZE"
 		raft_init "$n" '.fuse.max_unpins = -1'
 	done
 	raft_found 1
@@ -80,7 +80,7 @@ halt() {
 
 # fill N: fills the disk of host N completely.
 fill() {
-	cat /dev/zero >"$(cfg "$1")/filler" 2>/dev/null || true
+	filler_write "$(cfg "$1")/filler"
 }
 
 # one_fault: disturbs one member, and ends the fault before the function returns.
@@ -121,7 +121,7 @@ one_fault() {
 		fill "$n"
 		roll 3
 		sleep "$rolled.5"
-		rm "$(cfg "$n")/filler"
+		filler_remove "$(cfg "$n")/filler"
 		;;
 	slow)
 		pick 20 200 1000

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Full and damaged disks in a cluster in raft mode.
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft
@@ -11,7 +11,7 @@ setup_file() {
 		host_add "$n"
 	done
 	mkdir "$(cfg 3)"
-	mount -t tmpfs -o size=24m none "$(cfg 3)"
+	small_disk_mount "$(cfg 3)" 24m
 	raft_cluster 1 2 3
 	touch "$(mnt 2)/pins/$(cid_of first).json"
 }
@@ -23,7 +23,7 @@ setup() {
 
 @test "a member with a full disk does not stop the others, and resumes once there is free space" {
 	stage "a member with a full disk reports it, and the others continue"
-	cat /dev/zero >"$(cfg 3)/filler" 2>/dev/null || true
+	filler_write "$(cfg 3)/filler"
 	for i in $(seq 20); do
 		touch "$(mnt 1)/pins/$(cid_of "full $i").json"
 	done
@@ -32,7 +32,7 @@ setup() {
 	wait_for 10 grep "$(peer_id 3) (host3) cannot write to its disk: No space left" "$(mnt 1)/health/problems"
 
 	stage "it resumes automatically once there is free space"
-	rm "$(cfg 3)/filler"
+	filler_remove "$(cfg 3)/filler"
 	wait_for 60 ours_has 3 "$(cid_of "full 20")"
 	touch "$(mnt 3)/pins/$(cid_of "here again").json"
 	wait_for 10 ours_has 1 "$(cid_of "here again")"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Runs the commands in docs/raft.md, backup.md and pins.md on a raft cluster. They are read from the pages.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
-# bats file_tags=root,long,tsan-release
+# bats file_tags=root,long,tsan-release,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

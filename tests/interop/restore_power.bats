@@ -2,7 +2,7 @@
 # A peer loses its power while its real Kubo fetches many small pins: pinfs(1), DURABILITY. Host 1 has only a Kubo with
 # the content. On host 2, the peer and its Kubo have an ext4 each, so that no sync of one disk writes the other.
 # shellcheck disable=SC2154 # what the libraries set
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/merge
@@ -40,12 +40,12 @@ teardown() {
 disk_make() {
 	mkdir "$1"
 	truncate -s 256M "$1.image"
-	mkfs.ext4 -q "$1.image"
+	"mkfs.${JOURNEY_DISKS:-ext4}" -q "$1.image"
 	disk_mount "$1"
 }
 
 disk_mount() {
-	mount -o loop,barrier=0 "$1.image" "$1"
+	mount -o loop,nobarrier "$1.image" "$1"
 }
 
 # make_content: gives the Kubo of host 1 the content. Writes the dump to $D/dump, and a line "PIN BLOCK" for each block

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Host 2 has a disk of 60 MiB for its data folder and for a Kubo repository that pinfs created. Host 1 has enough space.
-# bats file_tags=root,long
+# bats file_tags=root,long,btrfs-release
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/hosts

@@ -9,7 +9,7 @@
 #
 #   PINFS_SEED=N            the first seed; each round has the next one (default: 1)
 #   PINFS_STORED_ROUNDS=N   rounds, one after the other on the same cluster (default: 3)
-# bats file_tags=root
+# bats file_tags=root,btrfs-release
 load ../bats/lib/common
 load lib/hosts
 load lib/random
@@ -66,12 +66,12 @@ disk() {
 disk_make() {
 	mkdir "$(disk "$1")"
 	truncate -s 2G "$(disk "$1").image"
-	mkfs.ext4 -q "$(disk "$1").image"
+	"mkfs.${JOURNEY_DISKS:-ext4}" -q "$(disk "$1").image"
 	disk_mount "$1" || say "no power failures, since no image can be mounted here"
 }
 
 disk_mount() {
-	mount -o loop,barrier=0 "$(disk "$1").image" "$(disk "$1")"
+	mount -o loop,nobarrier "$(disk "$1").image" "$(disk "$1")"
 }
 
 # has_disks N: whether host N can lose its power.

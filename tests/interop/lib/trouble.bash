@@ -5,7 +5,7 @@
 troubled() {
 	local program=${1:-$PINFS} file
 	file=$(mktemp "$BATS_FILE_TMPDIR/pinfs.XXXXXX")
-	cc -shared -fPIC -o "$BATS_FILE_TMPDIR/trouble.so" "$BATS_TEST_DIRNAME/lib/trouble.c"
+	cc -shared -fPIC -o "$BATS_FILE_TMPDIR/trouble.so" "$project/tests/interop/lib/trouble.c"
 	cat >"$file" <<-EOF
 		#!/usr/bin/env bash
 		export LD_PRELOAD=$BATS_FILE_TMPDIR/trouble.so TROUBLE="\${@: -1}.trouble"
