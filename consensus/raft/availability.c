@@ -99,6 +99,8 @@ void availability_update(struct raft_node *node)
 
 int raft_node_blocked(const struct raft_node *node, struct err *e)
 {
+	const int disk_error = store_writable(node->opt.store);
+	const bool is_running = node->core && !node->core_stopping;
 	struct peerid leader;
 
 	if (node->phase == PHASE_OFFLINE)
@@ -133,10 +135,14 @@ int raft_node_blocked(const struct raft_node *node, struct err *e)
 	if (is_disk_full(node))
 		return err_set(e, -ENOSPC, "less than 1 MiB is free in %s: free some disk space",
 			       store_folder(node->opt.store));
-	if (!node->core || node->core_stopping)
-		return err_set(e, -EHOSTUNREACH, "raft is starting; try again");
-	if (core_leads(node->core) || raft_node_leader(node, &leader))
+	if (is_running && (core_leads(node->core) || raft_node_leader(node, &leader)))
 		return 0;
+	/* statvfs does not show a quota, nor all that btrfs lacks. Both stop libraft. */
+	if (disk_error == -ENOSPC || disk_error == -EDQUOT)
+		return err_set(e, disk_error, "%s in %s: free some disk space",
+			       strerror(-disk_error), store_folder(node->opt.store));
+	if (!is_running)
+		return err_set(e, -EHOSTUNREACH, "raft is starting; try again");
 	if (availability_explain(node, e) == 0)
 		err_set(e, -EHOSTUNREACH,
 			node->awaits_import
