@@ -10,6 +10,7 @@
 #include "util/clock.h"
 #include "util/disk_space.h"
 #include "util/path.h"
+#include "util/timer.h"
 
 #define RESERVE_FILE "reserve"
 #define RESERVE_MIN (2u << 20) /* Raft accepts no change with less than 1 MiB. */
@@ -17,6 +18,7 @@
 #define DISK_PART 128 /* A small disk gives this part of its size. */
 #define FREE_TIMES 8  /* The reserve is only taken from this many times as much free space. */
 #define NEEDED_MS 2000
+#define QUOTA_RETRY_MS timer_ms("reserve_retry", 60000)
 #define RETRY_MS (10 * 60 * 1000) /* Some file systems cannot reserve space. */
 
 bool content_delete_reserve(const char *data_folder)
@@ -53,6 +55,14 @@ bool reserve_is_needed(const struct content *content)
 	return clock_mono_ms() < atomic_load(&content->reserve.needed_until_ms);
 }
 
+bool reserve_follow_quota(struct content *content)
+{
+	if (kubo_fault_quota_ms() == 0 || content->cluster.disk_floor(content->cluster.arg) == 0)
+		return false;
+	reserve_release(content);
+	return true;
+}
+
 static bool has_records(struct content *content)
 {
 	struct version_record record = { .state = RECORD_OPEN };
@@ -74,10 +84,8 @@ void content_renew_reserve(struct content *content)
 	uint64_t bytes;
 	int fd;
 
-	if (kubo_fault_quota_ms() != 0 && store_writable(content->store) == -EDQUOT) {
-		reserve_release(content);
-		atomic_store(&reserve->next_ms, clock_mono_ms() + RETRY_MS);
-	}
+	if (reserve_follow_quota(content))
+		return;
 	if (!content->data_folder || atomic_load(&reserve->is_held) || reserve_is_needed(content) ||
 	    clock_mono_ms() < atomic_load(&reserve->next_ms) ||
 	    !(atomic_load(&content->used) || has_records(content)) ||
@@ -89,7 +97,7 @@ void content_renew_reserve(struct content *content)
 		return;
 	if (path_lacks(content->data_folder, RESERVE_FILE) &&
 	    disk_space_try(content->data_folder, FREE_TIMES * bytes) == -EDQUOT) {
-		atomic_store(&reserve->next_ms, clock_mono_ms() + RETRY_MS);
+		atomic_store(&reserve->next_ms, clock_mono_ms() + QUOTA_RETRY_MS);
 		return;
 	}
 	/* The flag is set first, so that a release meanwhile leads to another renewal. */

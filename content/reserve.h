@@ -3,8 +3,8 @@
  * folder and giving up its versions both write to the log, the store and Kubo before any block is
  * deleted, so they would fail on a disk that another program has filled.
  *
- * pinfs stops before a disk is full, but it cannot see a quota coming. So the reserve is also
- * released if Kubo and the store have both exceeded one, because ending versions needs commits.
+ * pinfs stops before a disk is full, but it cannot see a quota coming. So an exceeded quota also
+ * releases the reserve, because ending earlier versions needs commits.
  *
  * The reserve is a file that outlasts the process, since the disk can fill while pinfs is stopped.
  * Only a peer that has used or held a folder has one.
@@ -30,6 +30,10 @@ void reserve_init(struct content *content);
 
 /* Gives the reserve back to the disk, and returns whether there was one. */
 bool reserve_release(struct content *content);
+
+/* Releases the reserve if Kubo shares the disk, and is held to a quota. Returns whether that is so.
+ */
+bool reserve_follow_quota(struct content *content);
 
 /* Releases the reserve, and makes reserve_is_needed true for a moment. Call it repeatedly while a
  * user waits for changes that must be stored before space can be freed. */

@@ -76,5 +76,5 @@ int sync_pace_writer(struct content_task *task);
 uint64_t sync_disk_floor(void *arg);
 
 /* Notes that the log of the content @arg has exceeded a quota. So has a Kubo on the same disk,
- * which thus stops before it takes the space of the ballast. */
+ * which thus stops before it takes the space of the ballast and the reserve. */
 void sync_note_quota(void *arg);
