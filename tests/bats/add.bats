@@ -298,7 +298,7 @@ uploads_until_end() {
 # bats test_tags=root
 @test "if Kubo's disk is full, the client gets an error, and nothing is pinned" {
 	kubo_stop
-	small_disk_mount "$IPFS_PATH/blocks" 20m exact || skip "no file systems can be mounted here"
+	small_disk_mount "$IPFS_PATH/blocks" 36m || skip "no file systems can be mounted here"
 	kubo_start
 	head -c 60M /dev/urandom >large
 	api POST "/add?cid-version=1" -F file=@large >answer

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A home folder on a real file system that is full, has a quota, or has a snapshot: "Quotas and snapshots" in
-# docs/space.md, and "Disks that copy on write" in pinfs(1). The peer and its Kubo run as ./run starts them.
+# docs/space.md. The peer and its Kubo run as ./run starts them.
 # bats file_tags=root,long
 # shellcheck disable=SC2154,SC2016 # The libraries set variables, and the user's shell expands its own.
 load lib/common
@@ -255,11 +255,13 @@ quota_set() {
 	btrfs qgroup limit "$1" "$home"
 }
 
-@test "a quota on the home folder acts like a full disk, and health/problems names it" {
+# survives_quota crdt|raft
+survives_quota() {
 	local round was_named=''
 	home_on btrfs 4G
 	quota_set 250M
-	timers "quota_memory=$((10 * PINFS_SLOW))s"
+	user "pinfs --init --consensus $1"
+	timers "quota_memory=$((10 * PINFS_SLOW))s" reserve_retry=1s
 	start
 	wait_for 30 store notes 10
 	wait_for 20 test -s "$home/.ipfs-cluster/lmdb/reserve"
@@ -275,6 +277,7 @@ quota_set() {
 	is_pinned_as before
 	filler_remove "$home/download"
 	wait_for 30 pin after
+	wait_for 30 test -s "$home/.ipfs-cluster/lmdb/reserve"
 
 	stage "versions exhaust it, and make room"
 	for round in $(seq 14); do
@@ -282,6 +285,16 @@ quota_set() {
 		! has_problem kubo_quota || was_named=yes
 	done
 	[ -n "$was_named" ]
+}
+
+@test "a quota on the home folder acts like a full disk, and health/problems names it" {
+	survives_quota crdt
+}
+
+# bats test_tags=extended
+@test "in raft mode, a quota on the home folder acts like a full disk" {
+	skip_without_raft
+	survives_quota raft
 }
 
 versions_count() {

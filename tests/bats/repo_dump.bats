@@ -117,7 +117,7 @@ repository_state() {
 # bats test_tags=root
 @test "the dump does not fill a nearly full disk, which is a problem until there is space" {
 	timers repo_dump_pause=100ms
-	small_disk_mount "$IPFS_PATH" 10m exact
+	small_disk_mount "$IPFS_PATH" 10m
 	make_repository
 	daemon_fresh
 	pin 1

@@ -143,7 +143,7 @@ has_no_ballast() {
 # start_on_disk SIZE: starts a new peer on a file system of that size.
 start_on_disk() {
 	mkdir "$D/disk"
-	small_disk_mount "$D/disk" "$1" exact || skip "no file systems can be mounted here"
+	small_disk_mount "$D/disk" "$1" || skip "no file systems can be mounted here"
 	C=$D/disk/cfg
 	daemon_fresh
 }
@@ -180,11 +180,13 @@ start_on_disk() {
 
 # bats test_tags=root
 @test "the ballast is a 64th of a small disk, and lets rm work when another program has filled that" {
-	start_on_disk 32m
+	local kib
+	start_on_disk 36m
+	kib=$(($(df -k --output=size "$D/disk" | tail -n 1) / 64))
 	mkdir "$F/site" "$D/site"
 	write_files "$F/site" 200
 	echo kept | tee "$D/site/page" >"$F/site/page"
-	wait_for 20 ballast_is 512
+	wait_for 20 ballast_is "$kib"
 	kubo_stop
 	filler_write "$D/disk/other"
 	rm "$F/site/"0*
@@ -195,7 +197,7 @@ start_on_disk() {
 	stage "it returns with the space"
 	filler_remove "$D/disk/other"
 	echo more | tee "$D/site/more" >"$F/site/more"
-	wait_for 20 ballast_is 512
+	wait_for 20 ballast_is "$kib"
 	kubo_start
 	wait_for 20 sync "$F/site"
 	is_in_kubo site "$D/site"

@@ -373,7 +373,7 @@ limit_kubo() {
 	kubo_end 1
 	mv "$(repository 1)" "$D/kubo"
 	mkdir "$(repository 1)"
-	small_disk_mount "$(repository 1)" 8m exact
+	mount -t tmpfs -o size=8m none "$(repository 1)" # No btrfs is so small.
 	cp -a "$D/kubo/." "$(repository 1)"
 	host_kubo 1
 	start_on_demand

@@ -50,12 +50,13 @@ is_on_image() {
 # 5 s, so new files have their names, but not their bytes. One process does all of this, since a child that closes a
 # file of the stopped mount would wait for it.
 power_failure() {
-	local pinfs kubo
+	local pinfs kubo how=1
+	[ -z "${JOURNEY_DISKS:-}" ] || how=2 # btrfs cannot commit without the bytes, so it loses the names too.
 	is_on_image || return
 	pinfs=$(pid_of "$(mnt 2)") kubo=$(<"$(repository 2).pid")
 	perl -e 'my @pids = splice @ARGV, 0, 2; kill STOP => @pids;
-		open my $disk, "<", $ARGV[0] or die; my $how = pack "L", 1; ioctl $disk, 0x8004587d, $how or die $!;
-		kill KILL => @pids' "$pinfs" "$kubo" "$disk"
+		open my $disk, "<", $ARGV[0] or die; my $how = pack "L", $ARGV[1]; ioctl $disk, 0x8004587d, $how or die $!;
+		kill KILL => @pids' "$pinfs" "$kubo" "$disk" "$how"
 	wait_for 15 gone "$pinfs"
 	wait_for 15 gone "$kubo"
 	fusermount3 -uz "$(mnt 2)"
@@ -100,7 +101,7 @@ make_folder() {
 	power_failure
 	run ! is_intact 2 "${films[@]}"
 	echo "${#lines[@]} of ${#films[@]} blocks are lost"
-	[ -n "$(find "$(repository 2)/blocks/" -name '*.data' -empty)" ]
+	[[ ${JOURNEY_DISKS:-} || $(find "$(repository 2)/blocks/" -name '*.data' -empty) ]]
 
 	stage "when the copies count, they are on the disk"
 	for last in "${withheld[@]}"; do

@@ -98,7 +98,7 @@ power_failure_at() {
 			@pinned = map /(.*)\.json$/, readdir $listing;
 		}
 		kill STOP => @pids;
-		for (@ARGV) { open my $disk, "<", $_ or die; my $how = pack "L", 1; ioctl $disk, 0x8004587d, $how or die $! }
+		for (@ARGV) { open my $disk, "<", $_ or die; my $how = pack "L", $ENV{JOURNEY_DISKS} ? 2 : 1; ioctl $disk, 0x8004587d, $how or die $! }
 		kill KILL => @pids;
 		print for @pinned' "$1" "$M/status/by/pinned" "$pinfs" "$kubo" "${disks[@]}" >"$D/claimed"
 	wait_for 15 gone "$pinfs"

@@ -162,7 +162,9 @@ two_of_three_are_pinned() {
 	wait_for 30 test -e "$F2/unread/film"
 	wait_for 30 fails test -s "$(mnt 2)/status/files"
 	ipfs_on 2 repo gc >/dev/null
+	sync -f "$disk"
 	head -c "$(($(free_mib) - 3))M" /dev/zero >"$disk/own"
+	sync -f "$disk"
 	refused "No space left" cat "$F2/unread/film"
 	why_says "free space there" "$(mnt 2)"
 }
@@ -184,6 +186,27 @@ two_of_three_are_pinned() {
 	rm "$F2/mine/film"
 	change 2 mine note:small
 	wait_for 30 holds "$F1/mine" note:small
+}
+
+is_filled() {
+	filler_write "$disk/own"
+	grep "cannot write to" "$(mnt 2)/health/problems"
+}
+
+# bats test_tags=extended
+@test "sync does not wait without end for a copy that a full disk cannot record" {
+	local waiter
+	start_crdt '.fuse.on_demand = true'
+	change 2 mine note:first
+	kill -STOP "$(<"$BATS_FILE_TMPDIR/kubo1.pid")"
+	echo second >"$F2/mine/note"
+	timeout $((60 + 30 * PINFS_SLOW)) sync "$F2/mine" 2>"$BATS_TEST_TMPDIR/error" 3>&- &
+	waiter=$!
+	wait_for 30 grep "^mine: stored, but" "$(mnt 2)/status/files"
+	wait_for 60 is_filled
+	wait "$waiter" || true
+	kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo1.pid")"
+	grep "No space left on device" "$BATS_TEST_TMPDIR/error"
 }
 
 # copy_or_note FROM TO NOTE: copies and stores a file, and writes an error to the file NOTE in place of failing.

@@ -22,19 +22,17 @@ image_mount() {
 	return "$status"
 }
 
-# small_disk_mount FOLDER SIZE [exact]: mounts a disk with room for SIZE, such as 24m. It is a tmpfs, or with
-# JOURNEY_DISKS=btrfs a larger btrfs with the file .padding. With "exact", df shows about that size too. Only a btrfs that
-# mixes data and metadata can be so small; when that is full, it has no room for an empty file either.
+# small_disk_mount FOLDER SIZE: mounts a disk with room for SIZE, such as 24m. It is a tmpfs, or with JOURNEY_DISKS=btrfs a
+# btrfs, which takes 12 MiB more. The smallest btrfs has 46 MiB, and gets the file .padding if that is too much.
 small_disk_mount() {
 	local bytes
 	bytes=$(numfmt --from=iec "${2^^}")
 	if [ "${JOURNEY_DISKS:-}" != btrfs ]; then
 		mount -t tmpfs -o "size=$2" disk "$1"
-	elif [ "${3:-}" = exact ]; then
-		image_mount btrfs "$1" $((bytes + (6 << 20))) --mixed
+	elif [ "$bytes" -ge $((34 << 20)) ]; then
+		image_mount btrfs "$1" $((bytes + (12 << 20))) --metadata single --nodesize 4096
 	else
-		image_mount btrfs "$1" $((bytes + (160 << 20))) && filler_write "$1/.padding" &&
-			truncate -s "-$bytes" "$1/.padding" && sync -f "$1"
+		small_disk_mount "$1" 34m && filler_write "$1/.padding" && truncate -s "-$bytes" "$1/.padding" && sync -f "$1"
 	fi
 }
 

@@ -24,7 +24,7 @@ kubo_hosts() {
 # counts as created by pinfs. Call it before kubo_hosts.
 kubo_disk() {
 	mkdir "$BATS_FILE_TMPDIR/disk"
-	small_disk_mount "$BATS_FILE_TMPDIR/disk" "$2" exact
+	small_disk_mount "$BATS_FILE_TMPDIR/disk" "$2"
 	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
 	touch "$BATS_FILE_TMPDIR/disk/kubo/created-by-pinfs"
 	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo$1"
