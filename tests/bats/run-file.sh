@@ -100,8 +100,8 @@ as=$2 file=$3
 shift 3
 ip link set lo up
 [ -z "${JOURNEY_KUBO:-}" ] || mount --bind "$JOURNEY_KUBO" "$here/../peers/bin/ipfs"
-# shellcheck source=tests/bats/lib/disks.bash
-. "$here/lib/disks.bash"
+# shellcheck source=tests/lib/disks.sh
+. "$here/../lib/disks.sh"
 [ "${JOURNEY_DISKS:-}" != btrfs ] || image_mount btrfs "$JOURNEY_ACCOUNTS" 16G
 # shellcheck source=tests/bats/lib/accounts.bash
 . "$here/lib/accounts.bash"

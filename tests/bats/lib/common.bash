@@ -41,8 +41,8 @@ esac
 . "$project/tests/lib/kubo.bash"
 # shellcheck source=tests/bats/lib/accounts.bash
 . "$project/tests/bats/lib/accounts.bash"
-# shellcheck source=tests/bats/lib/disks.bash
-. "$project/tests/bats/lib/disks.bash"
+# shellcheck source=tests/lib/disks.sh
+. "$project/tests/lib/disks.sh"
 # shellcheck source=tests/bats/lib/stacks.bash
 . "$project/tests/bats/lib/stacks.bash"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Small disks, and disks with btrfs, for journeys of root. Sourced by run-file.sh and by common.bash.
+# Small disks, and disks with btrfs, for journeys of root. Sourced by test, run-file.sh and common.bash.
 
 # btrfs_unable: prints why no btrfs can be mounted here, or nothing if it can.
 btrfs_unable() {
