@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util/clock.h"
+#include "util/disk_space.h"
 
 #define ROOM_BYTES (1u << 20)
 #define HEARD_MS 5000 /* members send their state every second */
@@ -18,11 +19,26 @@
  * entry's author would then not learn the result. */
 static bool is_disk_full(const struct raft_node *node)
 {
+	const char *folder = store_folder(node->opt.store);
 	struct statvfs v;
+	bool has_own_blocks;
 
-	if (statvfs(store_folder(node->opt.store), &v) < 0 || v.f_blocks == 0)
+	if (statvfs(folder, &v) < 0 || v.f_blocks == 0)
 		return false;
-	return (uint64_t)(geteuid() == 0 ? v.f_bfree : v.f_bavail) * v.f_frsize < ROOM_BYTES;
+	/* The difference of the two figures is not for root on btrfs, but for metadata. */
+	has_own_blocks = geteuid() == 0 && !disk_space_copies_on_write(folder);
+	return (uint64_t)(has_own_blocks ? v.f_bfree : v.f_bavail) * v.f_frsize < ROOM_BYTES;
+}
+
+/* Returns -ENOSPC or -EDQUOT if that is why raft does not work, and otherwise 0. statvfs does not
+ * show a quota, and the store notices one only if it has something to commit. */
+static int find_hidden_lack(const struct raft_node *node, bool is_running)
+{
+	const int r = store_writable(node->opt.store);
+
+	if (r == -ENOSPC || r == -EDQUOT)
+		return r;
+	return is_running ? 0 : disk_space_try(store_folder(node->opt.store), ROOM_BYTES);
 }
 
 uint8_t availability_disk_error(const struct raft_node *node)
@@ -99,9 +115,9 @@ void availability_update(struct raft_node *node)
 
 int raft_node_blocked(const struct raft_node *node, struct err *e)
 {
-	const int disk_error = store_writable(node->opt.store);
 	const bool is_running = node->core && !node->core_stopping;
 	struct peerid leader;
+	int disk_error;
 
 	if (node->phase == PHASE_OFFLINE)
 		return err_set(e, -EROFS,
@@ -137,8 +153,8 @@ int raft_node_blocked(const struct raft_node *node, struct err *e)
 			       store_folder(node->opt.store));
 	if (is_running && (core_leads(node->core) || raft_node_leader(node, &leader)))
 		return 0;
-	/* statvfs does not show a quota, nor all that btrfs lacks. Both stop libraft. */
-	if (disk_error == -ENOSPC || disk_error == -EDQUOT)
+	disk_error = find_hidden_lack(node, is_running);
+	if (disk_error < 0)
 		return err_set(e, disk_error, "%s in %s: free some disk space",
 			       strerror(-disk_error), store_folder(node->opt.store));
 	if (!is_running)

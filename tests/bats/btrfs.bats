@@ -255,6 +255,12 @@ quota_set() {
 	btrfs qgroup limit "$1" "$home"
 }
 
+# The start has released the reserve, so the other program takes that too.
+is_refused_by_quota() {
+	fill
+	refused "Disk quota exceeded" pin refused
+}
+
 # survives_quota crdt|raft
 survives_quota() {
 	local round was_named=''
@@ -268,13 +274,11 @@ survives_quota() {
 
 	stage "another program exhausts the quota"
 	pin before
-	fill
-	refused "Disk quota exceeded" pin refused
-	is_pinned_as before
 	stop
 	fill
 	start
 	is_pinned_as before
+	wait_for 30 is_refused_by_quota
 	filler_remove "$home/download"
 	wait_for 30 pin after
 	wait_for 30 test -s "$home/.ipfs-cluster/lmdb/reserve"
