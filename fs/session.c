@@ -51,8 +51,8 @@ int session_new(struct fuse_args *args, const struct fuse_lowlevel_ops *ops, voi
 /* ---- mounting ---- */
 
 /* Warns if the mount hides files, and names one of them. "git clone" in the home folder puts the
- * sources at the default mount point. They may stay there, but nobody may delete them through the
- * mount of a peer. packages/user-install prints the same line. */
+ * sources at the default mount point. They may stay there, but deleting that folder while a peer is
+ * mounted deletes the cluster's files. packages/user-install prints the same line. */
 static void warn_of_files(DIR *dir, const char *path, bool is_peer)
 {
 	const struct dirent *entry = path_next_entry(dir);

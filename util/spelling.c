@@ -214,6 +214,7 @@ static const char *scan_zone(const char *text, long *ret_offset)
 {
 	const char *end;
 	int hours, minutes;
+	long seconds;
 
 	while (isspace((unsigned char)*text))
 		text++;
@@ -227,7 +228,10 @@ static const char *scan_zone(const char *text, long *ret_offset)
 	minutes = two_digits(end);
 	if (minutes >= 60)
 		return NULL;
-	*ret_offset = (hours * 3600L + (minutes < 0 ? 0 : minutes * 60L)) * (*text == '-' ? -1 : 1);
+	seconds = hours * 3600L;
+	if (minutes > 0)
+		seconds += minutes * 60L;
+	*ret_offset = *text == '-' ? -seconds : seconds;
 	return minutes < 0 ? end : end + 2;
 }
 

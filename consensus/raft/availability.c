@@ -25,7 +25,7 @@ static bool is_disk_full(const struct raft_node *node)
 
 	if (statvfs(folder, &v) < 0 || v.f_blocks == 0)
 		return false;
-	/* The difference of the two figures is not for root on btrfs, but for metadata. */
+	/* Root can use the reserved blocks of ext4. Those of btrfs are only for metadata. */
 	has_own_blocks = geteuid() == 0 && !disk_space_copies_on_write(folder);
 	return (uint64_t)(has_own_blocks ? v.f_bfree : v.f_bavail) * v.f_frsize < ROOM_BYTES;
 }

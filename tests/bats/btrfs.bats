@@ -306,7 +306,7 @@ versions_count() {
 }
 
 # bats test_tags=extended
-@test "history that a snapshot keeps is not given up in vain, and health/problems names the cause" {
+@test "pinfs stops deleting earlier versions if a snapshot keeps their space, and health/problems names the cause" {
 	local hour before morning=$((86400 - EPOCHSECONDS % 86400 + 1800))
 	home_on btrfs 600M
 	program=$(troubled)
