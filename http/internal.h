@@ -64,8 +64,12 @@ struct http_listener {
 	 * listener stops. */
 	char socket[108];
 	struct MHD_Daemon *daemon; /* NULL: not listening */
+	int fd;                    /* the listening socket, while there is a daemon */
+	uv_poll_t arrivals;        /* polls that socket, except during a pause */
+	uv_timer_t pause;          /* runs while no further connection can be accepted */
 	struct list clients;       /* open connections */
 	size_t n_clients;
+	unsigned max_clients;
 	uv_timer_t check; /* looks for connections that have exceeded their time limit */
 	uv_poll_t poll;   /* polls the daemon's epoll descriptor */
 	uv_timer_t timer; /* for the daemon's next timeout, or the next attempt to listen */

@@ -1,6 +1,9 @@
 /*
  * One address of an interface: its socket, and the daemon of libmicrohttpd that serves it. The
  * daemon has no thread; the loop polls its epoll descriptor.
+ *
+ * The listener accepts the connections itself. After a failure for lack of descriptors,
+ * libmicrohttpd would accept no more until one of its connections ends, which may be never.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -25,6 +28,8 @@
 
 #define RETRY_MS 5000
 #define BACKLOG 511
+#define ACCEPTS_PER_TURN 16
+#define PAUSE_MS 100         /* Clients wait in the backlog while no connection can be accepted. */
 #define CONNECTIONS_MAX 4096 /* per address; fewer if the process may open few files */
 /* Memory of a connection, for its headers and buffers. Above 32 KiB libmicrohttpd uses mmap, so
  * that the memory returns to the system when the connection ends. */
@@ -152,7 +157,50 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	http_listener_run(container_of(p, struct http_listener, poll));
 }
 
-static struct MHD_Daemon *listener_serve(struct http_listener *listener, int fd, char *key,
+/* Returns 0 if the listener can go on, or -errno if it lacks what a further connection needs. */
+static int accept_clients(struct http_listener *listener)
+{
+	/* Some versions of libmicrohttpd report a new connection only at their next run. */
+	const size_t n_before = listener->n_clients;
+
+	for (size_t i = 0; i < ACCEPTS_PER_TURN; i++) {
+		struct sockaddr_storage address;
+		socklen_t len = sizeof(address);
+		int fd;
+
+		if (n_before + i >= listener->max_clients)
+			return -EMFILE;
+		fd = accept4(listener->fd, (struct sockaddr *)&address, &len,
+			     SOCK_NONBLOCK | SOCK_CLOEXEC);
+		if (fd < 0)
+			return errno == EAGAIN || errno == ECONNABORTED ? 0 : -errno;
+		/* The call closes @fd if it refuses the client. */
+		MHD_add_connection(listener->daemon, fd, (struct sockaddr *)&address, len);
+	}
+	return 0;
+}
+
+static void start_accepting(uv_timer_t *pause);
+
+static void on_client(uv_poll_t *arrivals, int status, int events)
+{
+	struct http_listener *listener = container_of(arrivals, struct http_listener, arrivals);
+
+	if (accept_clients(listener) < 0 || status < 0) {
+		uv_poll_stop(arrivals);
+		uv_timer_start(&listener->pause, start_accepting, PAUSE_MS, 0);
+	}
+	http_listener_run(listener);
+}
+
+static void start_accepting(uv_timer_t *pause)
+{
+	struct http_listener *listener = container_of(pause, struct http_listener, pause);
+
+	uv_poll_start(&listener->arrivals, UV_READABLE, on_client);
+}
+
+static struct MHD_Daemon *listener_serve(struct http_listener *listener, char *key,
 					 char *certificate)
 {
 	char priorities[] = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
@@ -162,24 +210,22 @@ static struct MHD_Daemon *listener_serve(struct http_listener *listener, int fd,
 		{ MHD_OPTION_HTTPS_PRIORITIES, 0, priorities },
 		{ MHD_OPTION_END, 0, NULL },
 	};
-	const unsigned flags =
-	    MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG | (key ? MHD_USE_TLS : 0);
+	const unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME |
+			       MHD_USE_ERROR_LOG | (key ? MHD_USE_TLS : 0);
 	const int64_t idle_s = (listener->server->config->idle_timeout_ms + 999) / 1000;
-	const unsigned connections = connections_max();
+	const unsigned connections = listener->max_clients;
 
 	return MHD_start_daemon(
 	    flags, 0, NULL, NULL, http_on_request, listener, MHD_OPTION_EXTERNAL_LOGGER,
-	    listener_log, NULL, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_URI_LOG_CALLBACK,
-	    http_on_target, listener, MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, listener,
-	    MHD_OPTION_NOTIFY_CONNECTION, http_on_connection, listener,
-	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, pool_bytes(listener->server->config),
-	    MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-	    connections / 2 + 1, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)idle_s, MHD_OPTION_ARRAY,
-	    key ? tls : tls + 3, MHD_OPTION_END);
+	    listener_log, NULL, MHD_OPTION_URI_LOG_CALLBACK, http_on_target, listener,
+	    MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, listener, MHD_OPTION_NOTIFY_CONNECTION,
+	    http_on_connection, listener, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+	    pool_bytes(listener->server->config), MHD_OPTION_CONNECTION_LIMIT, connections,
+	    MHD_OPTION_PER_IP_CONNECTION_LIMIT, connections / 2 + 1, MHD_OPTION_CONNECTION_TIMEOUT,
+	    (unsigned)idle_s, MHD_OPTION_ARRAY, key ? tls : tls + 3, MHD_OPTION_END);
 }
 
-/* Takes ownership of @fd, also on failure. */
-static struct MHD_Daemon *listener_begin(struct http_listener *listener, int fd, struct err *e)
+static struct MHD_Daemon *listener_begin(struct http_listener *listener, struct err *e)
 {
 	const struct http_server *server = listener->server;
 	struct MHD_Daemon *mhd = NULL;
@@ -187,11 +233,9 @@ static struct MHD_Daemon *listener_begin(struct http_listener *listener, int fd,
 	const int r = http_tls_read(server->config, server->front->opt.folder, &tls, e);
 	const bool secure = tls.key.data;
 
+	listener->max_clients = connections_max();
 	if (r == 0)
-		mhd = listener_serve(listener, fd, (char *)tls.key.data,
-				     (char *)tls.certificate.data);
-	if (!mhd && (r < 0 || !secure))
-		close(fd); /* if TLS failed, libmicrohttpd has closed it */
+		mhd = listener_serve(listener, (char *)tls.key.data, (char *)tls.certificate.data);
 	if (!mhd && e->code == 0)
 		err_set(e, -EIO, "%s", secure ? HTTP_TLS_INVALID : "libmicrohttpd failed to start");
 	http_tls_deinit(&tls);
@@ -268,19 +312,26 @@ static void listener_try(uv_timer_t *timer);
 /* @fd: its socket, or why there is none. */
 static void listener_listen(struct http_listener *listener, int fd, struct err *e)
 {
+	uv_loop_t *loop = &listener->server->front->loop;
 
 	if (fd >= 0)
-		listener->daemon = listener_begin(listener, fd, e);
+		listener->daemon = listener_begin(listener, e);
 	else if (e->code == 0)
 		err_set(e, fd, "%s", strerror(-fd));
 	if (!listener->daemon) {
+		if (fd >= 0)
+			close(fd);
 		set_problem(listener, PROBLEM_HTTP_NOT_LISTENING, e->msg);
 		uv_timer_start(&listener->timer, listener_try, RETRY_MS, 0);
 		return;
 	}
 	set_problem(listener, find_risk(listener, fd), "");
 	log_info("%s listens on %s", listener->server->interface->section, listener->text);
-	uv_poll_init(&listener->server->front->loop, &listener->poll,
+	listener->fd = fd;
+	uv_poll_init(loop, &listener->arrivals, fd);
+	uv_timer_init(loop, &listener->pause);
+	start_accepting(&listener->pause);
+	uv_poll_init(loop, &listener->poll,
 		     MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
 	uv_poll_start(&listener->poll, UV_READABLE, on_ready);
 	http_listener_run(listener);
@@ -381,6 +432,9 @@ void http_listener_stop(struct http_listener *listener)
 	if (!listener->daemon)
 		return;
 	uv_close((uv_handle_t *)&listener->poll, NULL); /* stops polling immediately */
+	uv_close((uv_handle_t *)&listener->arrivals, NULL);
+	uv_close((uv_handle_t *)&listener->pause, NULL);
+	close(listener->fd);
 	MHD_stop_daemon(listener->daemon);
 	listener->daemon = NULL;
 	if (listener->socket[0])

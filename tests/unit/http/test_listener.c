@@ -1,10 +1,11 @@
-/* Lookups: addresses with names, with fake versions of libc's getaddrinfo and freeaddrinfo; and the
- * groups of users. */
+/* Accepting connections, and lookups: addresses with names, with fake versions of libc's
+ * getaddrinfo and freeaddrinfo; and the groups of users. */
 #include "tests/lib/unit.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
 #include <semaphore.h>
+#include <sys/resource.h>
 
 #include "tests/unit/http/front_fixture.h"
 
@@ -55,9 +56,7 @@ static int listen_on(struct front_fix *f, const char *text)
 	sem_post(&answers);
 	while (!l.daemon)
 		uv_run(&f->front.loop, UV_RUN_ONCE);
-	assert_int_equal(
-	    0, getsockname(MHD_get_daemon_info(l.daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,
-			   (struct sockaddr *)&at, &len));
+	assert_int_equal(0, getsockname(l.fd, (struct sockaddr *)&at, &len));
 	http_listener_stop(&l);
 	uv_run(&f->front.loop, UV_RUN_NOWAIT); /* closes the handles of @l */
 	return at.ss_family;
@@ -82,4 +81,43 @@ TEST_OF(a_lookup_that_waits_ends_with_its_request, struct front_fix, f, front_fi
 	http_groups_detach(&first);
 	while (!list_empty(&f->front.lookups))
 		uv_run(&f->front.loop, UV_RUN_ONCE);
+}
+
+static void await_reply(struct front_fix *f, int fd)
+{
+	while (front_fix_status(fd) == 0)
+		uv_run(&f->front.loop, UV_RUN_ONCE);
+}
+
+TEST_OF(a_moment_without_descriptors_only_delays_a_client, struct front_fix, f, front_fix_begin,
+	front_fix_end)
+{
+	const int staying = front_fix_get(f, "/health");
+	struct rlimit usual, none;
+	int late;
+
+	await_reply(f, staying);
+	late = front_fix_get(f, "/health");
+	assert_int_equal(0, getrlimit(RLIMIT_NOFILE, &usual));
+	none = (struct rlimit){ .rlim_cur = 0, .rlim_max = usual.rlim_max };
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &none));
+	uv_run(&f->front.loop, UV_RUN_NOWAIT);
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &usual));
+	assert_int_equal(1, f->listener.n_clients);
+	await_reply(f, late);
+	close(late);
+	close(staying);
+}
+
+TEST_OF(a_client_beyond_the_limit_waits_until_another_one_leaves, struct front_fix, f,
+	front_fix_begin, front_fix_end)
+{
+	const int first = front_fix_get(f, "/health"), second = front_fix_get(f, "/health");
+
+	f->listener.max_clients = 1;
+	await_reply(f, first);
+	assert_int_equal(1, f->listener.n_clients);
+	close(first);
+	await_reply(f, second);
+	close(second);
 }
