@@ -480,12 +480,17 @@ int path_unnamed(const char *dir)
 
 int path_try_write(const char *dir)
 {
-	static const char bytes[4096];
+	return path_try_write_bytes(dir, PATH_TRY_BYTES);
+}
+
+int path_try_write_bytes(const char *dir, size_t size)
+{
+	static const char bytes[32 << 10];
 	int fd = path_unnamed(dir), r = 0;
 
 	if (fd < 0)
 		return fd;
-	for (size_t n = 0; r == 0 && n < PATH_TRY_BYTES; n += sizeof(bytes))
+	for (size_t n = 0; r == 0 && n < size; n += sizeof(bytes))
 		r = path_write_all(fd, bytes, sizeof(bytes));
 	close(fd);
 	return r;

@@ -152,6 +152,10 @@ int path_unnamed(const char *dir);
  * error such as -EROFS, -EACCES, -ENOSPC or -EDQUOT. */
 int path_try_write(const char *dir);
 
+/* Does the same with a file of at least @size bytes. Its space is free again at once, whereas btrfs
+ * keeps that of a deleted allocation (disk_space_try) for up to half a minute. */
+int path_try_write_bytes(const char *dir, size_t size);
+
 /* Sets the modification time of a file to @ns nanoseconds since 1970. Returns 0 or -errno. */
 int path_set_mtime(int fd, int64_t ns);
 

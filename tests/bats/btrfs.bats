@@ -57,6 +57,15 @@ start() {
 	wait_for 60 user 'test -e pinfs/README'
 }
 
+# start_offline: starts a peer without Kubo, which writes nothing by itself.
+start_offline() {
+	local -a becoming
+	becoming user
+	"${becoming[@]}" "$program" -f -o offline "$home/pinfs" </dev/null >>"$log" 2>&1 3>&- &
+	runner=$!
+	wait_for 60 user 'test -e pinfs/README'
+}
+
 stop() {
 	stop_pid "$runner"
 	runner=
@@ -293,6 +302,22 @@ survives_quota() {
 
 @test "a quota on the home folder acts like a full disk, and health/problems names it" {
 	survives_quota crdt
+}
+
+@test "under a quota of btrfs, a change of the pinset needs 1 MiB, although df shows more" {
+	home_on btrfs 1G
+	quota_set 20M
+	user 'pinfs --init; mkdir pinfs'
+	start_offline
+	pin before
+	user 'head -c 768K /dev/zero >gap'
+	fill
+	filler_remove "$home/gap"
+	user 'head -c 128K /dev/zero >fits'
+	refused "Disk quota exceeded" pin refused
+	is_pinned_as before
+	filler_remove "$home/download"
+	wait_for 30 pin after
 }
 
 # bats test_tags=extended

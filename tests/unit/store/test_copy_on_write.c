@@ -12,9 +12,9 @@
 
 #define MIB (1 << 20)
 
-static atomic_bool copies_on_write;
+static atomic_bool copies_on_write, hides_quotas;
 static _Atomic uint64_t shown_free; /* what statvfs shows */
-static atomic_int allocation_error; /* the errno of an allocation, or 0 */
+static atomic_int write_error;      /* the errno of a test write, or 0 */
 
 bool __wrap_disk_space_copies_on_write(const char *path);
 bool __wrap_disk_space_copies_on_write(const char *path)
@@ -29,17 +29,24 @@ bool __wrap_disk_space_measure(const char *path, struct disk_space *ret)
 	return true;
 }
 
-int __wrap_disk_space_try(const char *folder, uint64_t bytes);
-int __wrap_disk_space_try(const char *folder, uint64_t bytes)
+bool __wrap_disk_space_hides_quotas(const char *folder);
+bool __wrap_disk_space_hides_quotas(const char *folder)
 {
-	return -allocation_error;
+	return hides_quotas;
+}
+
+int __wrap_path_try_write_bytes(const char *dir, size_t size);
+int __wrap_path_try_write_bytes(const char *dir, size_t size)
+{
+	return -write_error;
 }
 
 static int begin(void **state)
 {
 	copies_on_write = true;
+	hides_quotas = false;
 	shown_free = UINT64_C(100) * MIB;
-	allocation_error = 0;
+	write_error = 0;
 	return store_fix_begin(state);
 }
 
@@ -129,12 +136,12 @@ DISK_TEST(a_commit_is_refused_before_it_takes_the_last_mebibyte)
 	struct store_fix *f = *state;
 
 	shown_free = MIB - 1;
-	allocation_error = ENOSPC;
+	write_error = ENOSPC;
 	assert_int_equal(-ENOSPC, change(f->store));
 	assert_int_equal(0, revision(f->store));
 	assert_null(store_broken(f->store));
 
-	allocation_error = 0; /* btrfs shows freed space late. */
+	write_error = 0; /* btrfs shows freed space late. */
 	assert_int_equal(0, change(f->store));
 }
 
@@ -142,11 +149,31 @@ DISK_TEST(after_a_write_without_space_the_margin_counts_even_if_statvfs_shows_en
 {
 	struct store_fix *f = *state;
 
-	allocation_error = EDQUOT;
+	write_error = EDQUOT;
 	assert_int_equal(0, change(f->store));
 	disk_note_commit(f->store, -EDQUOT);
 	assert_int_equal(-EDQUOT, change(f->store));
-	allocation_error = 0;
+	write_error = 0;
+	assert_int_equal(0, change(f->store));
+}
+
+DISK_TEST(on_a_disk_with_quotas_each_commit_proves_its_margin)
+{
+	struct store_fix *f = *state;
+
+	hides_quotas = true;
+	assert_int_equal(0, change(f->store));
+	write_error = EDQUOT;
+	assert_int_equal(-EDQUOT, change(f->store));
+	assert_int_equal(1, revision(f->store));
+}
+
+DISK_TEST(a_test_write_that_lacks_a_descriptor_refuses_no_commit)
+{
+	struct store_fix *f = *state;
+
+	hides_quotas = true;
+	write_error = EMFILE;
 	assert_int_equal(0, change(f->store));
 }
 
@@ -156,7 +183,7 @@ DISK_TEST(a_store_without_its_margin_opens_and_can_be_read)
 
 	assert_int_equal(0, change(f->store));
 	shown_free = 0;
-	allocation_error = ENOSPC;
+	write_error = ENOSPC;
 	open_again(f);
 	assert_int_equal(1, revision(f->store));
 }
@@ -168,6 +195,6 @@ DISK_TEST(other_disks_need_no_margin)
 	copies_on_write = false;
 	open_again(f);
 	shown_free = 0;
-	allocation_error = ENOSPC;
+	write_error = ENOSPC;
 	assert_int_equal(0, change(f->store));
 }
