@@ -27,7 +27,9 @@ setup() {
 	for i in $(seq 20); do
 		touch "$(mnt 1)/pins/$(cid_of "full $i").json"
 	done
-	wait_for 20 grep "cannot be changed: .*No space left" "$(mnt 3)/health/problems"
+	# The reason depends on whether the store or the log fails first. On btrfs, that can be either.
+	wait_for 20 grep -E "cannot be changed: .*(No space left|less than 1 MiB is free)" "$(mnt 3)/health/problems"
+	wait_for 20 grep "cannot write to .*/lmdb (No space left" "$(mnt 3)/health/problems"
 	refused "No space left on device" touch "$(mnt 3)/pins/$(cid_of "not here").json"
 	wait_for 10 grep "$(peer_id 3) (host3) cannot write to its disk: No space left" "$(mnt 1)/health/problems"
 
