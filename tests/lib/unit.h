@@ -13,6 +13,12 @@
 
 #undef stop /* cmocka 2 has a macro with this name, which many fixtures use for a function. */
 
+/* cmocka 1.1.5 reports a skipped test as "not ok", which meson takes for a failure. So
+ * unit_report_skip prints the right line of TAP, and makes that of cmocka a comment. */
+#undef skip
+#define skip() (unit_report_skip(__func__), _skip(__FILE__, __LINE__))
+void unit_report_skip(const char *name);
+
 #define UNIT_TESTS_MAX 64
 
 extern struct CMUnitTest unit_tests[UNIT_TESTS_MAX];
