@@ -76,6 +76,13 @@ static bool has_records(struct content *content)
 	return has_any;
 }
 
+/* Returns whether a quota leaves less than @bytes in @folder. Only an allocation shows that. It
+ * takes the space from other writers for a moment, so it needs a @disk that has much more. */
+static bool is_near_quota(const char *folder, const struct disk_space *disk, uint64_t bytes)
+{
+	return disk->free >= FREE_TIMES * bytes && disk_space_try(folder, bytes) == -EDQUOT;
+}
+
 void content_renew_reserve(struct content *content)
 {
 	struct reserve *reserve = &content->reserve;
@@ -96,7 +103,7 @@ void content_renew_reserve(struct content *content)
 	if (disk.free < FREE_TIMES * bytes)
 		return;
 	if (path_lacks(content->data_folder, RESERVE_FILE) &&
-	    disk_space_try(content->data_folder, FREE_TIMES * bytes) == -EDQUOT) {
+	    is_near_quota(content->data_folder, &disk, FREE_TIMES * bytes)) {
 		atomic_store(&reserve->next_ms, clock_mono_ms() + QUOTA_RETRY_MS);
 		return;
 	}

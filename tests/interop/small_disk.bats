@@ -188,6 +188,18 @@ two_of_three_are_pinned() {
 	wait_for 30 holds "$F1/mine" note:small
 }
 
+first_use() {
+	change 2 mine note:first
+	wait_for 30 test -s "$(cfg 2)/lmdb/reserve"
+}
+
+@test "pinfs takes its reserve on a small disk without filling that for a moment" {
+	start_crdt
+	sync -f "$disk"
+	fallocate -l "$(($(free_mib) - 24))M" "$disk/own"
+	while_free 14 first_use
+}
+
 is_filled() {
 	filler_write "$disk/own"
 	grep "cannot write to" "$(mnt 2)/health/problems"
