@@ -157,7 +157,8 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	http_listener_run(container_of(p, struct http_listener, poll));
 }
 
-/* Returns 0 if the listener can go on, or -errno if it lacks what a further connection needs. */
+/* Accepts up to ACCEPTS_PER_TURN pending connections. Returns 0, -EMFILE if the listener has
+ * reached its connection limit, or the -errno of a failed accept. */
 static int accept_clients(struct http_listener *listener)
 {
 	/* Some versions of libmicrohttpd report a new connection only at their next run. */

@@ -49,21 +49,17 @@ user() {
 	as user timeout $((60 * PINFS_SLOW)) bash -ec "cd; $1" 3>&-
 }
 
-start() {
+# start_with CMD...: runs CMD as the user in the background, and waits for the mount.
+start_with() {
 	local -a becoming
 	becoming user
-	"${becoming[@]}" env PINFS_CREATE=1 "$project/packages/pinfs-kubo" run "$program" -f "$home/pinfs" </dev/null >>"$log" 2>&1 3>&- &
+	"${becoming[@]}" "$@" </dev/null >>"$log" 2>&1 3>&- &
 	runner=$!
 	wait_for 60 user 'test -e pinfs/README'
 }
 
-# start_offline: starts a peer without Kubo, which writes nothing by itself.
-start_offline() {
-	local -a becoming
-	becoming user
-	"${becoming[@]}" "$program" -f -o offline "$home/pinfs" </dev/null >>"$log" 2>&1 3>&- &
-	runner=$!
-	wait_for 60 user 'test -e pinfs/README'
+start() {
+	start_with env PINFS_CREATE=1 "$project/packages/pinfs-kubo" run "$program" -f "$home/pinfs"
 }
 
 stop() {
@@ -308,7 +304,7 @@ survives_quota() {
 	home_on btrfs 1G
 	quota_set 20M
 	user 'pinfs --init; mkdir pinfs'
-	start_offline
+	start_with "$program" -f -o offline "$home/pinfs" # Without Kubo, the peer writes nothing by itself.
 	pin before
 	user 'head -c 768K /dev/zero >gap'
 	fill
