@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemon/kubo_key.h"
-#include "daemon/kubo_rules.h"
-#include "daemon/kubo_tell.h"
+#include "daemon/kubo/kubo_key.h"
+#include "daemon/kubo/kubo_rules.h"
+#include "daemon/kubo/kubo_tell.h"
 #include "daemon/probe.h"
 #include "util/path.h"
 #include "util/program.h"

@@ -1,5 +1,5 @@
 #include "daemon/config/conf_tables.h"
-#include "daemon/kubo_memory.h"
+#include "daemon/kubo/kubo_memory.h"
 
 #include <errno.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/init.h"
-#include "daemon/kubo_local.h"
+#include "daemon/kubo/kubo_local.h"
 #include "ipfs/kubo_damage.h"
 #include "store/verify.h"
 #include "tests/sim/world/items.h"

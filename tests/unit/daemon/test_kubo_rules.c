@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "daemon/kubo_rules.h"
+#include "daemon/kubo/kubo_rules.h"
 #include "tests/lib/folder.h"
 
 #define SELF 1000

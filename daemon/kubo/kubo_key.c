@@ -1,4 +1,4 @@
-#include "daemon/kubo_key.h"
+#include "daemon/kubo/kubo_key.h"
 
 #include <stdio.h>
 

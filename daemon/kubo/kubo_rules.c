@@ -1,4 +1,4 @@
-#include "daemon/kubo_rules.h"
+#include "daemon/kubo/kubo_rules.h"
 
 #include <string.h>
 

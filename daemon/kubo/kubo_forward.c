@@ -1,4 +1,4 @@
-#include "daemon/kubo_forward.h"
+#include "daemon/kubo/kubo_forward.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -14,7 +14,7 @@
  */
 #pragma once
 
-#include "daemon/kubo_local.h"
+#include "daemon/kubo/kubo_local.h"
 #include "ipfs/kubo_fault.h"
 
 /* Returns whether @owner is the account of another person than @self, and not that of a service. */

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "daemon/config/config.h"
-#include "daemon/kubo_rules.h"
+#include "daemon/kubo/kubo_rules.h"
 
 /* This empty file in the configuration folder says that the running peer uses the socket. */
 #define KUBO_SOCKET_FILE "kubo-socket"

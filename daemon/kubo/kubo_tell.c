@@ -1,12 +1,12 @@
-#include "daemon/kubo_tell.h"
+#include "daemon/kubo/kubo_tell.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/kubo_rules.h"
-#include "daemon/kubo_socket.h"
+#include "daemon/kubo/kubo_rules.h"
+#include "daemon/kubo/kubo_socket.h"
 #include "daemon/lockfile.h"
 #include "daemon/probe.h"
 #include "ipfs/kubo_version.h"

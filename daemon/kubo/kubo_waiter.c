@@ -1,4 +1,4 @@
-#include "daemon/kubo_waiter.h"
+#include "daemon/kubo/kubo_waiter.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "daemon/kubo_memory.h"
+#include "daemon/kubo/kubo_memory.h"
 #include "ipfs/address.h"
 #include "ipfs/kubo_fault.h"
 #include "types/multiaddr.h"

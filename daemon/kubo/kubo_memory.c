@@ -1,4 +1,4 @@
-#include "daemon/kubo_memory.h"
+#include "daemon/kubo/kubo_memory.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "daemon/kubo_socket.h"
+#include "daemon/kubo/kubo_socket.h"
 
 struct kubo_forward;
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "daemon/kubo_local.h"
+#include "daemon/kubo/kubo_local.h"
 
 /* pinfs-kubo sets this variable if kubo_rules_wants_own applies, and if it has chosen the address
  * itself. Its own KUBO_ADDRESS_VARIABLE therefore never admits another person's Kubo. */

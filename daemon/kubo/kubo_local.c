@@ -1,4 +1,4 @@
-#include "daemon/kubo_local.h"
+#include "daemon/kubo/kubo_local.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "daemon/kubo_socket.h"
+#include "daemon/kubo/kubo_socket.h"
 
 #include <errno.h>
 #include <fcntl.h>

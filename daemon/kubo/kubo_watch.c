@@ -1,4 +1,4 @@
-#include "daemon/kubo_watch.h"
+#include "daemon/kubo/kubo_watch.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,8 +12,8 @@
 #include "cluster/context/options.h"
 #include "cluster/context/state_file.h"
 #include "cluster/safety/complete.h"
-#include "daemon/kubo_guard.h"
-#include "daemon/kubo_rules.h"
+#include "daemon/kubo/kubo_guard.h"
+#include "daemon/kubo/kubo_rules.h"
 #include "ipfs/kubo_disk.h"
 #include "ipfs/kubo_version.h"
 #include "tracker/kubo.h"

@@ -1,10 +1,10 @@
-#include "daemon/kubo_guard.h"
+#include "daemon/kubo/kubo_guard.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "daemon/kubo_rules.h"
+#include "daemon/kubo/kubo_rules.h"
 #include "http/socket_user.h"
 #include "ipfs/http_guard.h"
 

@@ -1,4 +1,4 @@
-#include "daemon/owner_only.h"
+#include "daemon/kubo/owner_only.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "daemon/config/config_internal.h"
-#include "daemon/kubo_socket.h"
+#include "daemon/kubo/kubo_socket.h"
 #include "ipfs/kubo_disk.h"
 #include "util/program.h"
 
