@@ -149,7 +149,7 @@ static int append_file(struct content *content, const struct inode *inode, const
 
 		r = content->stopping ? -ESHUTDOWN : path_read_at(fd, bytes, n, (uint64_t)at);
 		if (r == 0)
-			r = overlay_import_bytes(&content->overlay, inode, (uint64_t)at, bytes, n);
+			r = overlay_convert_bytes(&content->overlay, inode, (uint64_t)at, bytes, n);
 		at += (off_t)n;
 	}
 	if (r == 0 && errno != ENXIO)
@@ -185,12 +185,12 @@ static int convert_entry(struct content *content, const FTSENT *entry, struct in
 	if (r == 0 && is_unchanged(target))
 		r = parse_unchanged(text, inode);
 	if (r == 0)
-		r = overlay_import_inode(&content->overlay, inode);
+		r = overlay_convert_inode(&content->overlay, inode);
 	if (r < 0 || inode->attr.size == 0)
 		return r;
 	if (S_ISREG(st->st_mode))
 		return append_file(content, inode, entry->fts_accpath);
-	return overlay_import_bytes(&content->overlay, inode, 0, text, strlen(text));
+	return overlay_convert_bytes(&content->overlay, inode, 0, text, strlen(text));
 }
 
 static int count_entry(void *count, int folder, const char *name)
@@ -286,7 +286,7 @@ static int choose_name(struct content *content, const char *name, char ret[NAME_
 	strcpy(ret, name);
 	for (unsigned n = 1; name_state_find(content->overlay.log.map, ret, &state); n++) {
 		if (!has_own_changes(content->overlay.log.map, ret, &state))
-			return overlay_import_cancel(&content->overlay, ret);
+			return overlay_convert_cancel(&content->overlay, ret);
 		snprintf(ret, NAME_MAX + 1, "converted-%u-%s", n,
 			 strlen(name) <= 200 ? name : "copy");
 	}
@@ -325,7 +325,7 @@ static int convert_copy(void *arg, const char *name, const struct cid *base)
 		return r;
 	if (name_find(content, NULL, name, &pin) < 0)
 		pin.time_ns = content->overlay.now_ns;
-	r = overlay_import_begin(&content->overlay, new_name, &state);
+	r = overlay_convert_begin(&content->overlay, new_name, &state);
 	if (r == 0)
 		r = convert_tree(content, copy.s, new_name, pin.time_ns);
 	if (r == 0)
@@ -338,7 +338,7 @@ static int convert_copy(void *arg, const char *name, const struct cid *base)
 			"cannot be converted (%s). Remove the cause, and restart pinfs",
 			name, copy.s, strerror(-r));
 		log_warn("%s", content->log.unconverted.msg);
-		return overlay_import_cancel(&content->overlay, new_name);
+		return overlay_convert_cancel(&content->overlay, new_name);
 	}
 	r = path_fsync_dir(names.s);
 	remove_tree(tmp);
@@ -355,7 +355,7 @@ int convert_local_copies(struct content *content, struct err *e)
 	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
 		if (r == 0 && name_state_find(content->overlay.log.map, change->name, &state) &&
 		    state.converted)
-			r = overlay_import_end(&content->overlay, change->name);
+			r = overlay_convert_end(&content->overlay, change->name);
 	rmdir(path_in(content->data_folder, "files/names").s);
 	return r < 0 ? err_sys(e, r, "cannot convert the changes that an earlier release has left")
 		     : 0;

@@ -49,7 +49,7 @@
  *   files.c             open, read, write and truncate
  *   entries.c           create, link, remove and rename
  *   relabel.c           following a rename of pins
- *   import.c            converting the local copies of an earlier release
+ *   convert.c           converting the local copies of an earlier release
  *   recover.c           recovery at startup
  *   invariants.c        the invariants of the overlay
  * Storing a version

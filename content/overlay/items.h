@@ -187,8 +187,8 @@ struct name_state {
 	bool borrows;
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was flushed */
-	/* The name was imported from the plain files in which an old release (commit 8444df97) kept
-	 * its changes. Those files may still exist. */
+	/* The name was converted from the plain files in which an old release (commit 8444df97)
+	 * kept its changes. Those files may still exist. */
 	bool converted;
 	uid_t uid; /* the last user who changed the name */
 };

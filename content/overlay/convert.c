@@ -1,12 +1,12 @@
 /*
- * Imports a top-level name from a local copy of release 8444df97. The caller supplies its inodes.
+ * Converts a top-level name from a local copy of release 8444df97. The caller supplies its inodes.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "content/overlay/internal.h"
 
-int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state)
+int overlay_convert_begin(struct overlay *overlay, const char *name, const struct name_state *state)
 {
 	struct name_state logged = *state;
 	struct change *change;
@@ -25,7 +25,7 @@ int overlay_import_begin(struct overlay *overlay, const char *name, const struct
 	return overlay_commit(overlay, NULL, 0);
 }
 
-int overlay_import_inode(struct overlay *overlay, struct inode *inode)
+int overlay_convert_inode(struct overlay *overlay, struct inode *inode)
 {
 	const enum draft_flaw flaw = inode->draft.flaw;
 
@@ -42,15 +42,15 @@ int overlay_import_inode(struct overlay *overlay, struct inode *inode)
 	return overlay_commit(overlay, NULL, 0);
 }
 
-int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
-			 const void *data, size_t n)
+int overlay_convert_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
+			  const void *data, size_t n)
 {
 	redo_begin(&overlay->log);
 	redo_put_data(&overlay->log, inode->content, off, n);
 	return overlay_commit(overlay, data, n);
 }
 
-int overlay_import_end(struct overlay *overlay, const char *name)
+int overlay_convert_end(struct overlay *overlay, const char *name)
 {
 	struct change *change = change_find(overlay, name);
 	struct name_state state;
@@ -60,7 +60,7 @@ int overlay_import_end(struct overlay *overlay, const char *name)
 	return change_commit(overlay, change, &state);
 }
 
-int overlay_import_cancel(struct overlay *overlay, const char *name)
+int overlay_convert_cancel(struct overlay *overlay, const char *name)
 {
 	struct map *map = map_snapshot(overlay->log.map);
 	struct change *change = change_find(overlay, name);
