@@ -160,14 +160,36 @@ remove_copy() {
 	sync "$F1/code" "$F2/code"
 	host_plug 2
 	wait_for 60 compgen -G "$F1/code/.git.conflict-*"
-	# shellcheck disable=SC2016,SC2154 # The quotes are those of Markdown, and common.bash sets project.
-	sed -n '/^To get the commits out/,/^7/s/^[1-7]\. `\([^`]*\)`.*/\1/p' "$project/docs/files.md" >"$D/commands"
+	# shellcheck disable=SC2154 # common.bash sets project.
+	sed -n '/^## Conflicts in git/,/^## Merging/s/^\$ //p' "$project/docs/man/pinfs-files.7.scd" >"$D/commands"
 	[ "$(wc -l <"$D/commands")" = 7 ]
 	(cd "$F1/code" && bash -e "$D/commands")
 	[ "$(git -C "$F1/code" log --format=%s | grep -c '^work')" = 2 ]
 	[ -z "$(git -C "$F1/code" status --short)" ]
 	[ "$(git -C "$F1/code" ls-files | xargs)" = "file1 file2" ]
 	git -C "$F1/code" fsck
+}
+
+# example PROGRAM: prints the commands of this program under EXAMPLES in pinfs-files(7).
+example() {
+	sed -n "/^# EXAMPLES/,/^# COMPATIBILITY/s/^# \($1 \)/\1/p" "$project/docs/man/pinfs-files.7.scd"
+}
+
+@test "the examples of pinfs-files(7) pause all transfers, and limit their rate" {
+	command -v nft >/dev/null || skip "nft is not installed"
+	share paused a:0
+	on 2 bash -ec "$(example nft)"
+	change 2 paused b:0
+	wait_for 30 grep "^paused: .*no other peer has it" "$(mnt 2)/status/files"
+	[ ! -e "$F1/paused/b" ]
+	on 2 nft delete table inet pause
+	becomes paused {a,b}:0
+
+	on 2 bash -ec "$(example tc)" || skip "tc cannot limit a link"
+	on 2 tc qdisc show dev eth0 | grep "tbf .* rate 2Mbit"
+	change 2 paused c:0
+	becomes paused {a,b,c}:0
+	on 2 tc qdisc del dev eth0 root
 }
 
 @test "the metadata pinfs.host names the host that made a version, and no block has a host name" {

@@ -109,3 +109,27 @@ holders() {
 	echo host8 >"$(mnt 7)/peers/remove"
 	removed 7 8
 }
+
+# "Rename a machine" in docs/machines.md
+@test "a peer with a new peername keeps its ID and its pins, and the others take its new name" {
+	local at n id
+	for n in 6 9; do
+		host_add "$n"
+		ours_init "$n"
+	done
+	at=$(mnt 6) id=$(peer_id 9)
+	peers_know 9 6
+	ours_start 6
+	ours_start 9
+	wait_for 20 test -e "$at/peers/host9.json"
+	echo "{\"cid\":\"$(cid_of kept)\",\"replication\":1,\"allocations\":[\"host9\"]}" >"$BATS_TEST_TMPDIR/dump"
+	wait_for 20 cp "$BATS_TEST_TMPDIR/dump" "$at/state/import"
+
+	config_set "$(cfg 9)" '.cluster.peername = "kitchen"'
+	pinfs_stop "$(mnt 9)"
+	ours_start 9
+	wait_for 60 grep "^kitchen  *up.*$id" "$at/peers/list"
+	wait_for 20 fails test -e "$at/peers/host9.json"
+	[ "$(jq -r .id "$at/peers/kitchen.json")" = "$id" ]
+	[ "$(holders 6 kept)" = "$id" ]
+}
