@@ -80,7 +80,10 @@ waits_for_disk() {
 	stage "the content moves, and a later start waits for its disk"
 	stop alice
 	page_open docs/space.md "Another disk"
+	type_until 'cp -af'
+	at alice 'new="$new with spaces"'
 	type_until scrub
+	[ -e "$disks/nas/ipfs with spaces/config" ]
 	unplug nas
 	start alice ./run 'The Kubo repository ... is missing...'
 	waits_for_disk nas
