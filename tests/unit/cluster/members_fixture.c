@@ -394,7 +394,7 @@ void fix_down(unsigned i)
 	fix_net.watch->down(fix_net.watch, &id);
 }
 
-void fix_ping_by(unsigned author, unsigned i, int64_t seconds)
+static void deliver_ping(unsigned author, unsigned i, int64_t seconds, bool is_late)
 {
 	const char *value = fix_net.ping ? fix_net.ping : "{\"ipfs_id\":\"12D3KooW\"}";
 	const struct peerid by = fix_peer(author), id = fix_peer(i);
@@ -408,8 +408,21 @@ void fix_ping_by(unsigned author, unsigned i, int64_t seconds)
 	struct buf out = BUF_INIT(0);
 
 	assert_int_equal(0, metric_encode(&m, &out));
-	fix_net.topic.message(fix_net.topic.arg, &by, &by, out.data, out.len);
+	if (is_late)
+		fix_net.topic.late(fix_net.topic.arg, &by, &by, out.data, out.len);
+	else
+		fix_net.topic.message(fix_net.topic.arg, &by, &by, out.data, out.len);
 	buf_deinit(&out);
+}
+
+void fix_ping_by(unsigned author, unsigned i, int64_t seconds)
+{
+	deliver_ping(author, i, seconds, false);
+}
+
+void fix_late_ping(unsigned i, int64_t seconds)
+{
+	deliver_ping(i, i, seconds, true);
 }
 
 void fix_ping(unsigned i, int64_t seconds)

@@ -66,6 +66,8 @@ void fix_down(unsigned i);
 /* Delivers a ping of peer @i that is signed by @author; fix_ping signs it by @i. */
 void fix_ping_by(unsigned author, unsigned i, int64_t seconds);
 void fix_ping(unsigned i, int64_t seconds);
+/* Delivers a ping that a later message of peer @i has overtaken. */
+void fix_late_ping(unsigned i, int64_t seconds);
 
 /* Deliver an ID, the end of a request, or both. */
 void fix_answer(size_t request, unsigned as);

@@ -744,3 +744,36 @@ TEST_WITH(who_is_in_the_peerset_is_never_absent_for_another_thread, fix_setup, f
 	pthread_join(thread, NULL);
 	assert_int_equal(0, r.absent);
 }
+
+static void copy_value(void *ret, const struct metric *metric)
+{
+	snprintf(ret, 16, "%.*s", (int)metric->value_len, metric->value);
+}
+
+static void expect_ping(const struct fix *f, unsigned i, const char *expected)
+{
+	const struct peerid peer = fix_peer(i);
+	char value[16] = "";
+
+	monitor_find(members_monitor(f->m), MONITOR_PING, &peer, copy_value, value);
+	assert_string_equal(expected, value);
+}
+
+TEST_WITH(an_overtaken_ping_counts_only_if_it_is_newer_even_if_a_clock_is_days_ahead, fix_setup,
+	  fix_teardown)
+{
+	static const int64_t ahead_s[] = { 0, INT64_C(13) * 24 * 3600 };
+
+	for (unsigned i = 1; i <= 2; i++) {
+		fix_net.ping = "{\"n\":2}";
+		fix_ping(i, ahead_s[i - 1] + 30);
+		fix_up(i);
+		fix_tick(2);
+		fix_net.ping = "{\"n\":1}";
+		fix_late_ping(i, ahead_s[i - 1] + 20);
+		expect_ping(*state, i, "{\"n\":2}");
+		fix_net.ping = "{\"n\":3}";
+		fix_late_ping(i, ahead_s[i - 1] + 40);
+		expect_ping(*state, i, "{\"n\":3}");
+	}
+}
