@@ -9,10 +9,12 @@
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/replace.h"
+#include "tracker/tracker.h"
 #include "types/cid_block.h"
 
 #define GARBAGE_BYTES (2 << 20) /* A smaller growth is no reason for an automatic collection. */
 #define COLLECTION_TIME (5 * MINUTE)
+#define TEAR_ATTEMPTS 50
 /* How much of its limit the repository uses. */
 #define EARLY_PERCENT 91
 #define URGENT_PERCENT 97
@@ -216,6 +218,47 @@ static void a_collection_stops_at_the_first_hole_and_works_when_all_holes_have_f
 	expect_no_failure();
 }
 
+/* Lets a power failure take a block of an upload that Kubo has just pinned. Returns false if the
+ * log has kept that version, so that the peer has completed the upload. */
+static bool tear_an_upload(void)
+{
+	struct cid upload;
+
+	save(alice, "trip/plan.txt");
+	if (!wait_for_pin(alice, STORE_TIME))
+		wrong("the upload has no pin");
+	upload = container_of(node_of(alice)->repository.pins.prev, struct node_pin, item)->cid;
+	cut_power(alice);
+	spoil_block(alice, &upload, "the upload", BLOCK_MISSING);
+	start(alice);
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	return node_find_pin(node_of(alice), &upload) && !node_block(node_of(alice), &upload);
+}
+
+/* A peer that has heard from no other one postpones the unpins of its last run. */
+static void the_pin_of_an_upload_that_was_cut_off_stops_collections_for_ten_minutes_at_most(void)
+{
+	share_a_folder(2);
+	stop(bob);
+	for (int attempt = 1; !tear_an_upload(); attempt++)
+		if (attempt == TEAR_ATTEMPTS)
+			wrong("no power failure has torn an upload");
+	store_garbage();
+	node_of(alice)->collection_time = 0;
+	collect_through_peer(alice);
+	wait_for(SECOND);
+	expect_failure("could not retrieve links");
+
+	wait_for(TRACKER_BEHIND_MS * MILLISECOND);
+	collect_through_peer(alice);
+	wait_for(SECOND);
+	if (node_block(node_of(alice), &garbage))
+		wrong("the second collection frees nothing");
+	expect_no_failure();
+	settle();
+}
+
 static void a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_repeats_it(void)
 {
 	peers_configure(
@@ -403,6 +446,7 @@ const struct scenario collection_scenarios[] = {
 	SCENARIO(a_restart_without_changes_causes_no_collection_whatever_the_clock_says),
 	SCENARIO(an_urgent_collection_that_a_stop_has_interrupted_follows_the_next_start),
 	SCENARIO(a_collection_stops_at_the_first_hole_and_works_when_all_holes_have_frames),
+	SCENARIO(the_pin_of_an_upload_that_was_cut_off_stops_collections_for_ten_minutes_at_most),
 	SCENARIO(a_collection_that_reaches_repogc_timeout_is_a_problem_and_a_start_repeats_it),
 	SCENARIO(if_kubo_dies_during_two_collections_they_pause_and_the_problem_names_memory),
 	SCENARIO(no_version_ends_while_an_early_collection_is_put_off),

@@ -15,6 +15,7 @@
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/tally.h"
+#include "tracker/tracker.h"
 #include "types/cid_block.h"
 
 #define WEEK_ONE_IN 4 /* One of so many runs looks back on the sixth day. */
@@ -95,6 +96,14 @@ static void remove_broken_leftovers(struct machine *machine)
 	buf_deinit(&broken);
 }
 
+static bool is_only_member(const struct machine *member)
+{
+	each_machine (machine)
+		if (machine != member && is_member(machine))
+			return false;
+	return true;
+}
+
 static void expect_garbage_to_go(struct machine *machine)
 {
 	static const char text[] = "garbage";
@@ -111,6 +120,12 @@ static void expect_garbage_to_go(struct machine *machine)
 		wait_for(MINUTE);
 	if (node_of(machine)->is_rpc_only && node_block(node_of(machine), &garbage))
 		collect_through_peer(machine);
+	/* After its start, a lone survivor still pins an upload that a power failure has torn. */
+	if (node_block(node_of(machine), &garbage) && is_only_member(machine) &&
+	    files_has_problem(machine, PROBLEM_COLLECTION_FAILED)) {
+		wait_for((TRACKER_BEHIND_MS * MILLISECOND) - (COLLECTION_MINUTES * MINUTE));
+		collect_through_peer(machine);
+	}
 	files_check_health(machine, &problems);
 	if (node_block(node_of(machine), &garbage))
 		wrong("the collection of %s frees nothing:\n%s", machine->name,
