@@ -170,6 +170,11 @@ row_pins() {
 	pins_verify "$scratch/kept"
 	pins_verify "$scratch/later"
 
+	has_old_repository=yes machine_replace
+	step old-restore archive_run restore
+	pins_verify "$scratch/kept"
+	compare_times restore "a repository of 0.4.0" restore old-restore 0.65
+
 	machine_replace
 	step import import_and_pin
 	pins_verify "$scratch/kept"

@@ -7,6 +7,8 @@ cluster_secret=5b9f3c2d8e7a1406b5d4c3f2e1a09f8e7d6c5b4a39281706f5e4d3c2b1a09f8e
 kubo_pids=()  # These are the processes of Kubo, by host.
 pinfs_pids=() # These are the processes of pinfs, by host.
 
+has_old_repository= # If this is not empty, a new repository has the layout of 0.4.0.
+
 # ---- Kubo ----
 
 # kubo_on HOST ARGUMENTS...
@@ -19,6 +21,17 @@ kubo_call() {
 	on "$1" curl -sf -X POST "http://127.0.0.1:5001/api/v0/$2"
 }
 
+# old_repository_make HOST: creates a repository as 0.4.0 did, which syncs the flag of the pins too. It has no pin that was
+# made with the flag in memory, so it can keep its datastore.
+old_repository_make() {
+	local repository=$work/disk$1/.ipfs config spec usual='.mounts[1] |= .mounts[1]'
+	HOME=$work/disk$1 on "$1" "$root/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001 >>"$work/daemons.log" 2>&1
+	config=$(jq ".Datastore.Spec |= ($usual)" "$repository/config")
+	spec=$(jq -c "$usual" "$repository/datastore_spec")
+	echo "$config" >"$repository/config"
+	echo "$spec" >"$repository/datastore_spec"
+}
+
 # kubos_start: starts a Kubo on each host of the turn. It takes its key from the configuration of pinfs.
 kubos_start() {
 	local host home
@@ -27,6 +40,7 @@ kubos_start() {
 		home=$work/disk$host
 		[ -e "$home/.ipfs-cluster" ] ||
 			HOME=$home CLUSTER_PEERNAME=host$host "${build_program[$label]:-pinfs}" --init --custom-secret <<<"$cluster_secret"
+		[[ -z $has_old_repository || -e $home/.ipfs ]] || old_repository_make "$host"
 		rm -f "$home/.local/share/pinfs/kubo.log"
 		daemon_start "$host" "$root/packages/pinfs-kubo"
 		scripts[host]=$daemon

@@ -7,6 +7,7 @@
 # $second_folder, where the second host has them. NAME is a file or folder in $data, and its name in the system.
 
 other_systems=disk,kubo,sshfs,rclone,syncthing
+own_systems=pinfs # These use the program $pinfs.
 declare -A system_title=([disk]="local disk" [kubo]=Kubo [sshfs]=sshfs [rclone]=rclone [syncthing]=Syncthing)
 declare -A system_needs=([sshfs]="sshfs socat sftp-server" [rclone]=rclone [syncthing]=syncthing)
 
@@ -21,7 +22,7 @@ systems_choose() {
 	local -a entries
 	IFS=, read -ra entries <<<"$1"
 	for entry in "${entries[@]}"; do
-		[ "$entry" != pinfs ] || entry=pinfs=$pinfs
+		[[ ,$own_systems, != *,"$entry",* ]] || entry=$entry=$pinfs
 		label=${entry%%=*}
 		if [ "$entry" = others ]; then
 			systems_choose "$other_systems"
@@ -31,7 +32,7 @@ systems_choose() {
 			build_program[$label]=$(realpath -m "${entry#*=}")
 			system_title[$label]=$label
 		elif [[ -z $entry || ,$other_systems, != *,"$entry",* ]]; then
-			usage_error "no system '$entry'; there are $other_systems, pinfs, and LABEL=PROGRAM with a label of its own"
+			usage_error "no system '$entry'; there are $other_systems, $own_systems, and LABEL=PROGRAM with a label of its own"
 		fi
 		! system_is_chosen "$label" || usage_error "the system $label is chosen twice"
 		systems+=("$label")

@@ -5,15 +5,20 @@
 
 field_number+=([peer_cpu]=6 [calls]=7)
 
+# has_targets LABEL: whether the system is a build of pinfs with a new repository.
+has_targets() {
+	[[ $(kind_of "$1") = pinfs && $1 != old-repository ]]
+}
+
 # share_of_go FIELD ROW LABEL SIZE LIMIT: prints the result as a share of the Go peer's. Only pinfs gets a verdict.
 share_of_go() {
 	local share
 	[ "$3" != go ] || return 0
 	share=$(quotient "$(result "$1" "$2" "$3" "$4")" "$(result "$1" "$2" go "$4")")
-	if [ "$3" = kubo ]; then
-		with_unit "$share" ""
-	else
+	if has_targets "$3"; then
 		verdict "$share" "" "$5"
+	else
+		with_unit "$share" ""
 	fi
 }
 
@@ -25,7 +30,7 @@ pins_report_line() {
 		figures+=("$(with_unit "$(result "$field" "$@")" "")")
 	done
 	[ "$2" != kubo ] || figures[2]=
-	[ "$(kind_of "$2")" != pinfs ] || target="≤ ${row_target[$1]}, ≤ 1"
+	! has_targets "$2" || target="≤ ${row_target[$1]}, ≤ 1"
 	print_line "${row_title[$1]}" "$(task_size "$1" "" "$3")" "${system_title[$2]}" "${figures[@]}" \
 		"$(share_of_go seconds "$@" "${row_target[$1]}")" "$(share_of_go cpu "$@" 1)" "$target"
 }
@@ -40,6 +45,23 @@ pins_report_size() {
 		for label in "${systems[@]}"; do
 			pins_report_line "$row" "$label" "$1"
 		done
+	done
+}
+
+# Only the syncs limit the unpins, so the other rows have no target.
+pins_report_layout() {
+	local row new old share
+	printf '\n%s\n\n' "The time of pinfs with a new repository, and with one of 0.4.0:"
+	print_head work new 0.4.0 share target
+	for row in "${chosen_rows[@]}"; do
+		new=$(result seconds "$row" pinfs) old=$(result seconds "$row" old-repository)
+		share=$(quotient "$new" "$old")
+		if [ "$row" = unpin ]; then
+			set -- "$(verdict "$share" "" 0.65)" "≤ 0.65"
+		else
+			set -- "$(with_unit "$share" "")" ""
+		fi
+		print_line "${row_title[$row]}" "$(with_unit "$new" " s")" "$(with_unit "$old" " s")" "$@"
 	done
 }
 
@@ -69,6 +91,7 @@ pins_report_print() {
 		echo "The Go peer was built without inlining, which favours pinfs. \`tests/peers/build.sh\` builds it again."
 	fi
 	pins_report_size "$scale"
+	! system_is_chosen pinfs || ! system_is_chosen old-repository || pins_report_layout
 	row_is_chosen growth || return 0
 	pins_report_size "$(size_times "$scale" 0.1)"
 	pins_report_growth

@@ -95,13 +95,14 @@ part_near() {
 
 # pins_part_run PART LABEL SIZE: gives the system a turn, if the part has a chosen row.
 pins_part_run() {
-	local label=$2 size=$3 kind pins row
+	local label=$2 size=$3 kind pins row has_old_repository=
 	local -a chosen=()
 	for row in "${chosen_rows[@]}"; do
 		[ "${row_part[$row]}" != "$1" ] || chosen+=("$row")
 	done
 	[ ${#chosen[@]} -gt 0 ] || return 0
 	kind=pins_$(kind_of "$label")
+	[ "$label" != old-repository ] || has_old_repository=yes
 	pins=$(scaled "${part_pins[$1]}")
 	turn_run $((120 + $(scaled 600))) 2 "part_$1"
 	turn_record "$pins" "$pins pins" "${chosen[@]}"

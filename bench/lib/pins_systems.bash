@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154,SC2034 # shared with bench/pins and the files that it sources
 # The systems that bench/pins compares. Host 1 has the measured Kubo and its peer, and host 2 has the Kubo that is the
-# source of the content. The Kubos of all systems have the same settings (files_ipfs.bash).
+# source of the content. pinfs-kubo creates the repositories of all systems (files_ipfs.bash), so the Go peer gains as much
+# from their layout as pinfs does.
 #
 # The kind of a turn is pins_go, pins_kubo or pins_pinfs, so "system ACTION" calls KIND_ACTION or default_ACTION.
 # KIND_prepare does the part of an import that is not measured. KIND_import, KIND_refill and KIND_unpin get the name of
