@@ -21,7 +21,8 @@ struct removed_list {
 	int64_t made_ms;
 };
 
-void removed_list_unref(struct removed_list *list)
+/* @list may be NULL. */
+static void unref(struct removed_list *list)
 {
 	if (!list || --list->refs > 0)
 		return;
@@ -29,14 +30,42 @@ void removed_list_unref(struct removed_list *list)
 	free(list);
 }
 
-/* Makes fs->removed_list the present text of @file. */
+/* Drops the recent list with the index @first, and all older ones. */
+static void drop_from(struct removed_lists *lists, size_t first)
+{
+	for (size_t i = first; i < REMOVED_LISTS_MAX; i++) {
+		unref(lists->recent[i]);
+		lists->recent[i] = NULL;
+	}
+}
+
+void removed_lists_clear(struct removed_lists *lists)
+{
+	drop_from(lists, 0);
+}
+
+/* Takes over the reference to @list. It replaces a list with the same text, or else the oldest. */
+static void add_recent(struct removed_lists *lists, struct removed_list *list)
+{
+	size_t i = 0;
+
+	while (i < REMOVED_LISTS_MAX - 1 && lists->recent[i] &&
+	       lists->recent[i]->node != list->node)
+		i++;
+	unref(lists->recent[i]);
+	for (; i > 0; i--)
+		lists->recent[i] = lists->recent[i - 1];
+	lists->recent[0] = list;
+}
+
+/* Makes the present text of @file the first of the recent lists. */
 static int make_present(struct call *call, uint64_t file)
 {
 	struct fs *fs = call->fs;
 	struct removal_log *log = cluster_removal_log(fs->cluster);
 	const uint64_t position = removal_log_position(log);
 	const struct store_info *info = call_info(call);
-	struct removed_list *list = fs->removed_list;
+	struct removed_list *list = fs->removed_lists.recent[0];
 	struct err e = { 0 };
 	int r;
 
@@ -54,22 +83,22 @@ static int make_present(struct call *call, uint64_t file)
 				       .position = position };
 	r = removal_log_list(log, call->txn, fixed_of(file) == FIXED_REMOVED_ALL, &list->text, &e);
 	if (r < 0) {
-		removed_list_unref(list);
+		unref(list);
 		return call_refuse(call, r, "%s", e.msg);
 	}
 	spool_seal(&list->text);
 	list->node = revision_node(file, list->text.data, list->text.len);
 	list->made_ms = clock_mono_ms();
-	removed_list_unref(fs->removed_list);
-	fs->removed_list = list;
+	add_recent(&fs->removed_lists, list);
 	return 0;
 }
 
 /* Returns the list that the revision @node shows, or NULL if it is gone. */
 static struct removed_list *find_revision(struct fs *fs, uint64_t node)
 {
-	if (fs->removed_list && fs->removed_list->node == node)
-		return fs->removed_list;
+	for (size_t i = 0; i < REMOVED_LISTS_MAX; i++)
+		if (fs->removed_lists.recent[i] && fs->removed_lists.recent[i]->node == node)
+			return fs->removed_lists.recent[i];
 	list_each_entry (struct handle, handle, &fs->handles, link)
 		if (handle->removed_list && handle->removed_list->node == node)
 			return handle->removed_list;
@@ -85,7 +114,7 @@ static int find_list(struct call *call, uint64_t ino, struct removed_list **ret)
 
 		if (r < 0)
 			return r;
-		list = call->fs->removed_list;
+		list = call->fs->removed_lists.recent[0];
 	}
 	if (node_is_revision(ino) && list->node != ino)
 		return -ESTALE;
@@ -121,16 +150,16 @@ static ssize_t read_removed(struct call *call, struct handle *handle, void *out,
 	return (ssize_t)spool_read(&handle->removed_list->text, out, n, off);
 }
 
-/* A list that has been read does not keep its space on the disk. */
+/* A list that has been read does not keep its space on the disk, and neither do the older ones. */
 static void release_removed(struct handle *handle)
 {
-	struct fs *fs = handle->fs;
+	struct removed_lists *lists = &handle->fs->removed_lists;
 
-	if (fs->removed_list == handle->removed_list) {
-		removed_list_unref(fs->removed_list);
-		fs->removed_list = NULL;
-	}
-	removed_list_unref(handle->removed_list);
+	for (size_t i = 0; handle->removed_list && i < REMOVED_LISTS_MAX; i++)
+		if (lists->recent[i] == handle->removed_list &&
+		    lists->recent[i]->text.len > SPOOL_HEAP)
+			drop_from(lists, i);
+	unref(handle->removed_list);
 	handle->removed_list = NULL;
 }
 

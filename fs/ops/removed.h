@@ -1,13 +1,23 @@
 /*
  * state/removed and state/removed.all: the lines for `batch` that bring removed pins back
  * (cluster/safety/removal_log.h). A list can be very long, so it is in a spool, and no listing of
- * state/ has these files. Each text is a revision, which lasts while a program has it open.
+ * state/ has these files. Each text is a revision, which lasts while a program has it open. Like
+ * every revision (revision.h), it also outlasts its lookup, because the open follows that.
  *
  * Only the FUSE thread uses the lists. struct fs and the open files own references to them.
  */
 #pragma once
 
+/* While pins change, each request of the kernel makes a new list. An open that has to be retried
+ * (retry.h) needs the list from two requests before, so this suffices for two such programs. */
+#define REMOVED_LISTS_MAX 6
+
 struct removed_list;
 
-/* Drops a reference, and frees @list with the last one. @list may be NULL. */
-void removed_list_unref(struct removed_list *list);
+/* A zeroed struct has no lists. */
+struct removed_lists {
+	struct removed_list *recent[REMOVED_LISTS_MAX]; /* the newest first, and then NULL */
+};
+
+/* Drops all recent lists. Those that programs have open stay until they are closed. */
+void removed_lists_clear(struct removed_lists *lists);

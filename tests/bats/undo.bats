@@ -204,6 +204,22 @@ many_come_back() {
 	pins_same "$exported"
 }
 
+# A descriptor of O_PATH stands for the moment between the lookup and the open of one system call.
+@test "a list that a program has looked up can be opened, although pins change and others look up the next one" {
+	pins_fill 3
+	rm "$(pin_file 1)"
+	cp "$M/state/removed" "$D/before"
+	python3 - "$M/state/removed" "$(pin_file 2)" >"$D/opened" <<-'END'
+		import os, subprocess, sys
+		found = os.open(sys.argv[1], os.O_PATH)
+		os.unlink(sys.argv[2])
+		subprocess.run(['stat', sys.argv[1]], stdout=sys.stderr, start_new_session=True, check=True)
+		sys.stdout.write(open(f'/proc/self/fd/{found}').read())
+	END
+	cmp "$D/before" "$D/opened"
+	[ "$(listed | wc -l)" = 2 ]
+}
+
 @test "the list is read-only and private, copies of the mount lack it, and it outlasts a reset" {
 	pins_fill 3
 	rm "$(pin_file 1)"
