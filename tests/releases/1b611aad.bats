@@ -2,7 +2,7 @@
 # The examples in the README and the manual of release 1b611aad work with this build, as they were printed.
 # Examples that an earlier release had printed already, such as the session of the README, are in 5374e95.bats,
 # which also says what is replaced, and in abaefe0d.bats. The last tests follow the advice of
-# docs/upgrading.md for three changes that scripts of this release can notice.
+# docs/early-builds.md for three changes that scripts of this release can notice.
 #
 # Not typed:
 # - ./run, ./test, meson, package managers and systemctl: tests/package runs them.
@@ -168,12 +168,12 @@ EOF
 	pins_are_those "$(cid_of one)"
 }
 
-# advice TEXT: prints the command in docs/upgrading.md that begins with the text, with a prompt.
+# advice TEXT: prints the command in docs/early-builds.md that begins with the text, with a prompt.
 advice() {
-	grep -o "\`$1[^\`]*\`" "$project/docs/upgrading.md" | tr -d '`' | sed -n '1s/^/$ /p' | grep .
+	grep -o "\`$1[^\`]*\`" "$project/docs/early-builds.md" | tr -d '`' | sed -n '1s/^/$ /p' | grep .
 }
 
-@test "upgrading.md: a backup of a stopped mount point keeps the last copy" {
+@test "early-builds.md: a backup of a stopped mount point keeps the last copy" {
 	peer_init 1
 	peer_start 1
 	pins_fill 3
@@ -200,7 +200,7 @@ advice() {
 	cmp "$exported" "$T/backup/pinfs/state/export"
 }
 
-@test "upgrading.md: an archive of the mount leaves out the content below files" {
+@test "early-builds.md: an archive of the mount leaves out the content below files" {
 	kubo_at 1
 	peer_init 1
 	peer_start 1
@@ -219,7 +219,7 @@ advice() {
 }
 
 # bats test_tags=root
-@test "upgrading.md: other hosts and the pinning service get answers from a new configuration" {
+@test "early-builds.md: other hosts and the pinning service get answers from a new configuration" {
 	machines 1 2
 	listen='.api.restapi.http_listen_multiaddress = "/ip4/0.0.0.0/tcp/9094"
 		| .api.ipfsproxy.listen_multiaddress = "/ip4/0.0.0.0/tcp/9095"'
