@@ -135,8 +135,9 @@ syncs_for_pins() {
 	run ! grep -F " sync(" "$calls"
 }
 
-@test "0.4.0 works with a new repository" {
-	local root first
+# bats test_tags=root
+@test "0.4.0 works with a new repository, but syncs all file systems" {
+	local root first tracer
 	skip_without_release 9f3f00cb
 	start_both
 	store first
@@ -145,7 +146,10 @@ syncs_for_pins() {
 
 	start_both "$(release_program 9f3f00cb)"
 	has_flag_in_memory
+	trace "$(pgrep -P "$supervisor" pinfs-9f3f00cb)" sync
 	store second
+	stop_pid "$tracer"
+	grep -F " sync(" "$calls"
 	is_in_kubo second "$root"
 	is_in_kubo first "$first"
 	echo count >"$mount/ipfs/space"
