@@ -57,14 +57,6 @@ is_in_kubo() {
 	ipfs pin ls -t recursive "$2" && [ "$(ipfs --offline cat "$2/$1")" = "text of $1" ]
 }
 
-# trace PID CALLS: writes these system calls of the process to $calls, until the process $tracer is stopped.
-trace() {
-	rm -f "$calls.log"
-	strace -f -y -e "trace=$2" -o "$calls" -p "$1" 2>"$calls.log" 3>&- &
-	tracer=$!
-	wait_for 10 grep attached "$calls.log"
-}
-
 # syncs_for_pins COUNT: prints how often Kubo syncs its list of pins for so many new pins and their unpins.
 syncs_for_pins() {
 	local folder
@@ -128,7 +120,7 @@ syncs_for_pins() {
 @test "a peer syncs only the file system of a new repository" {
 	local root tracer
 	start_both
-	trace "$(pgrep -P "$supervisor" -x pinfs)" sync,syncfs
+	trace_calls "$(pgrep -P "$supervisor" -x pinfs)" sync,syncfs
 	store notes
 	stop_pid "$tracer"
 	grep -F "syncfs(" "$calls"
@@ -146,7 +138,7 @@ syncs_for_pins() {
 
 	start_both "$(release_program 9f3f00cb)"
 	has_flag_in_memory
-	trace "$(pgrep -P "$supervisor" pinfs-9f3f00cb)" sync
+	trace_calls "$(pgrep -P "$supervisor" pinfs-9f3f00cb)" sync
 	store second
 	stop_pid "$tracer"
 	grep -F " sync(" "$calls"
@@ -250,7 +242,7 @@ start_kubo_alone() {
 	has_flag_in_memory
 	start_kubo_alone
 	for round in $(seq "${PINFS_POWER_ROUNDS:-3}"); do
-		mountpoint "$disk" # Otherwise the failure would stop the file system below it.
+		is_on_image "$disk"
 		"$client" cut "$disk" "$supervisor" "${PINFS_SEED:-1}.$round" "$disk.answered"
 		wait_for 15 gone "$supervisor"
 		wait_for 10 umount "$disk"

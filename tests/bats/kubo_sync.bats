@@ -19,9 +19,7 @@ teardown() {
 pin_while_traced() {
 	local cid tracer
 	cid=$(kubo_add "$BATS_TEST_NAME")
-	strace -f -y -e trace=sync,syncfs -o "$calls" -p "$(pid_of "$M")" 2>"$calls.log" 3>&- &
-	tracer=$!
-	wait_for 10 grep attached "$calls.log"
+	trace_calls "$(pid_of "$M")" sync,syncfs
 	as_peer touch "$M/pins/$cid.json"
 	wait_for 20 as_peer test -L "$M/status/by/pinned/$cid.json"
 	stop_pid "$tracer"

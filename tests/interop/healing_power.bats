@@ -40,19 +40,13 @@ disk_mount() {
 	mount -o loop,nobarrier "$disk.image" "$disk"
 }
 
-# is_on_image: whether $disk is the mount of the image. Otherwise a power failure would stop the file system below it.
-is_on_image() {
-	local device
-	device=$(findmnt -no SOURCE --mountpoint "$disk") && [ "$(losetup -nO BACK-FILE "$device")" -ef "$disk.image" ]
-}
-
 # power_failure: cuts off the disk of host 2 by EXT4_IOC_SHUTDOWN. Its journal has just been committed, as happens every
 # 5 s, so new files have their names, but not their bytes. One process does all of this, since a child that closes a
 # file of the stopped mount would wait for it.
 power_failure() {
 	local pinfs kubo how=1
 	[ -z "${JOURNEY_DISKS:-}" ] || how=2 # btrfs cannot commit without the bytes, so it loses the names too.
-	is_on_image || return
+	is_on_image "$disk" || return
 	pinfs=$(pid_of "$(mnt 2)") kubo=$(<"$(repository 2).pid")
 	perl -e 'my @pids = splice @ARGV, 0, 2; kill STOP => @pids;
 		open my $disk, "<", $ARGV[0] or die; my $how = pack "L", $ARGV[1]; ioctl $disk, 0x8004587d, $how or die $!;

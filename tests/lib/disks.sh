@@ -22,6 +22,13 @@ image_mount() {
 	return "$status"
 }
 
+# is_on_image FOLDER: whether the folder is the mount of FOLDER.image. Otherwise a simulated power failure would stop the
+# file system below it.
+is_on_image() {
+	local device
+	device=$(findmnt -no SOURCE --mountpoint "$1") && [ "$(losetup -nO BACK-FILE "$device")" -ef "$1.image" ]
+}
+
 # small_disk_mount FOLDER SIZE: mounts a disk with room for SIZE, such as 24m. It is a tmpfs, or with JOURNEY_DISKS=btrfs a
 # btrfs, which takes 12 MiB more. The smallest btrfs has 46 MiB, and gets the file .padding if that is too much.
 small_disk_mount() {

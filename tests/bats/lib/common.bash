@@ -299,6 +299,15 @@ stop_pid() {
 	return 1
 }
 
+# trace_calls PID CALLS: writes these system calls of the process to the file $calls, until the process $tracer is stopped.
+# shellcheck disable=SC2034,SC2154 # The test sets calls, and uses tracer.
+trace_calls() {
+	rm -f "$calls.log"
+	strace -f -y -e "trace=$2" -o "$calls" -p "$1" 2>"$calls.log" 3>&- &
+	tracer=$!
+	wait_for 10 grep attached "$calls.log"
+}
+
 # --- the daemon --------------------------------------------------------------------------
 
 # mnt [N], cfg [N]: print the mount point and the configuration folder of daemon N of this file.
