@@ -50,18 +50,15 @@ pins_report_size() {
 
 # Only the syncs limit the unpins, so the other rows have no target.
 pins_report_layout() {
-	local row new old share
+	local row new old share cell target
 	printf '\n%s\n\n' "The time of pinfs with a new repository, and with one of 0.4.0:"
 	print_head work new 0.4.0 share target
 	for row in "${chosen_rows[@]}"; do
 		new=$(result seconds "$row" pinfs) old=$(result seconds "$row" old-repository)
 		share=$(quotient "$new" "$old")
-		if [ "$row" = unpin ]; then
-			set -- "$(verdict "$share" "" 0.65)" "≤ 0.65"
-		else
-			set -- "$(with_unit "$share" "")" ""
-		fi
-		print_line "${row_title[$row]}" "$(with_unit "$new" " s")" "$(with_unit "$old" " s")" "$@"
+		cell=$(with_unit "$share" "") target=
+		[ "$row" != unpin ] || cell=$(verdict "$share" "" 0.65) target="≤ 0.65"
+		print_line "${row_title[$row]}" "$(with_unit "$new" " s")" "$(with_unit "$old" " s")" "$cell" "$target"
 	done
 }
 
