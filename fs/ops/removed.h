@@ -19,5 +19,5 @@ struct removed_lists {
 	struct removed_list *recent[REMOVED_LISTS_MAX]; /* the newest first, and then NULL */
 };
 
-/* Drops all recent lists. Those that programs have open stay until they are closed. */
+/* Drops all recent lists. A list that a program has open stays until it is closed. */
 void removed_lists_clear(struct removed_lists *lists);
