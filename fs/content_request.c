@@ -55,6 +55,10 @@ static int run(struct content_task *task)
 
 	task->interrupted = fuse_req_interrupted(request->req) &&
 			    caller_is_stopping(fuse_req_ctx(request->req)->pid);
+	/* serve() answers the kernel, and the program may then end. So this cannot come later. A
+	 * close has no calling thread, and close(2) has already returned. */
+	if (task->changes && !task->closes)
+		call_forget_seen(request->fs, task->caller.thread);
 	r = request->serve(request);
 	if (r < 0) {
 		if (needs_reason(r))

@@ -454,6 +454,22 @@ stores_during_collections() {
 	fails grep 'open for writing' "$M/status/files"
 }
 
+@test "a script finds its change in status/files at once, also if it has just found that file empty" {
+	local change
+	# The shell makes the first change itself, and starts a program for the second one.
+	for change in 'echo 1 >script-file' 'mkdir script-folder'; do
+		wait_for 20 is_stored
+		kubo_stop # so that the change stays in status/files
+		cd "$F"
+		is_stored
+		eval "$change"
+		fails is_stored
+		cd /
+		kubo_start
+	done
+	wait_for 20 is_stored
+}
+
 @test "a name that is moved away and back stays" {
 	mkdir "$F/here"
 	echo 1 >"$F/here/file"

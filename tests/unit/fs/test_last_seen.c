@@ -32,6 +32,20 @@ TEST(a_program_that_has_read_a_file_or_may_know_of_a_change_finds_the_present_re
 	assert_int_equal(last_seen_lookup(&s, TAR, FILE_ID, OLD, 3), OLD);
 }
 
+TEST(a_series_of_changes_forgets_revisions_once_and_again_after_each_new_lookup)
+{
+	struct last_seen_table s = { 0 };
+
+	assert_false(last_seen_note_change(&s, OTHER, 1));
+	last_seen_lookup(&s, TAR, FILE_ID, OLD, 1);
+	assert_true(last_seen_note_change(&s, OTHER, 2));
+	assert_false(last_seen_note_change(&s, OTHER, 3));
+	assert_true(last_seen_note_change(&s, TAR, 4));
+	last_seen_forget(&s, TAR, 0);
+	last_seen_lookup(&s, TAR, FILE_ID, NEW, 5);
+	assert_true(last_seen_note_change(&s, TAR, 6));
+}
+
 TEST(a_full_table_drops_the_oldest_program)
 {
 	struct last_seen_table s = { 0 };
