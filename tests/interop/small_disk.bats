@@ -219,6 +219,11 @@ is_filled() {
 	wait "$waiter" || true
 	kill -CONT "$(<"$BATS_FILE_TMPDIR/kubo1.pid")"
 	grep "No space left on device" "$BATS_TEST_TMPDIR/error"
+
+	# If Kubo has failed to write its list of pins meanwhile, it needs a restart. No pinfs-kubo does that here.
+	rm "$disk/own"
+	stop_pid "$(<"$BATS_FILE_TMPDIR/kubo2.pid")"
+	host_kubo 2
 }
 
 # copy_or_note FROM TO NOTE: copies and stores a file, and writes an error to the file NOTE in place of failing.
