@@ -269,7 +269,7 @@ static void note_result(struct waiting *waiting, int status)
 	if (handle && status < 0 && !waiting->req)
 		atomic_store(&handle->failed, status);
 	/* Mark a failed open before the FUSE thread can read its text. */
-	if (status < 0 && waiting->after.reply == REPLY_OPEN)
+	if (handle && status < 0 && waiting->after.reply == REPLY_OPEN)
 		atomic_store(&handle->abandoned, true);
 	if (status == 0 && waiting->rq->verb == CLUSTER_CLEAN) /* state/ gets a new node */
 		atomic_fetch_add(&waiting->fs->state_removed, 1);
