@@ -33,6 +33,11 @@ knows_of() {
 	[ "$(jq length "$(mnt "$1")/health/metrics/tag:group.json")" = "$2" ]
 }
 
+# hears N M: whether host N has a ping of host M. The one that it notes for a new connection has no value.
+hears() {
+	jq -e --arg peer "$(peer_id "$2")" 'any(.peer == $peer and .value != "")' "$(mnt "$1")/health/metrics/ping.json"
+}
+
 # held_by N [M]: prints how many pins are allocated to host N, as host M (1) sees it.
 held_by() {
 	grep -cF "$(peer_id "$1")" "$(mnt "${2:-1}")/state/export" || true
@@ -92,4 +97,20 @@ page_shows_away() {
 	wait_for 70 fails holds 3 8
 	[ "$(date +%s)" -ge "$end" ]
 	wait_for 60 holds 3 0
+}
+
+@test "a start ends a maintenance that another host has announced before it, but not one that it announces later" {
+	local n
+	for n in 2 3; do
+		[ ! -e "$(mnt "$n").pid" ] || pinfs_stop "$(mnt "$n")"
+	done
+	echo "$(peer_id 2) 1h" >"$(mnt 1)/peers/maintenance"
+	ours_start 3
+	wait_for 20 hears 3 1
+	echo "$(peer_id 3) 1h" >"$(mnt 1)/peers/maintenance"
+	ours_start 2
+	wait_for 20 grep -x "20..-.*Z" "$(mnt 2)/peers/maintenance"
+	wait_for 40 grep -x 0 "$(mnt 2)/peers/maintenance"
+	# Host 3 has started before host 2, so it has now run for 20 pings too.
+	grep -x "20..-.*Z" "$(mnt 3)/peers/maintenance"
 }
