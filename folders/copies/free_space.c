@@ -24,7 +24,6 @@
 #define POLL_MS 100
 /* A version counts as staying if none has gone for this time, in which Kubo has not collected. */
 #define STALLED_MS 15000
-#define OTHER_UNPINS_MS 2000 /* how long the collection waits for the unpins of other CIDs */
 
 struct attempt {
 	struct folders *folders;
@@ -138,8 +137,8 @@ static size_t count_staying(struct attempt *attempt, const struct store_txn *txn
 	return n;
 }
 
-/* Waits until Kubo has unpinned the versions, or sets attempt.obstacle. Other unpins get a moment
- * too, since the temporary pin of an upload or of a closed file can have the same blocks. */
+/* Waits until Kubo has unpinned the versions, or sets attempt.obstacle. Other unpins get as much
+ * time, since the temporary pin of an upload or of a closed file can have the same blocks. */
 static int await_unpins(struct attempt *attempt, struct err *e)
 {
 	struct tracker *tracker = attempt->cluster->tracker;
@@ -160,8 +159,7 @@ static int await_unpins(struct attempt *attempt, struct err *e)
 		if (n < n_before || tracker_is_collecting(tracker))
 			progress_ms = clock_mono_ms();
 		n_before = n;
-		if ((n == 0 && !has_others) ||
-		    clock_mono_ms() >= progress_ms + (n > 0 ? STALLED_MS : OTHER_UNPINS_MS))
+		if ((n == 0 && !has_others) || clock_mono_ms() >= progress_ms + STALLED_MS)
 			return 0;
 	}
 	return refuse_shutdown(e);

@@ -188,6 +188,29 @@ change_something() {
 	curl -s -X POST "$(api_url)/web/space/count" | jq -e '.count.rows | any(.name == "note" and .present > 0)'
 }
 
+# bats test_tags=extended
+@test "ipfs/free frees a file that was open until just before, also if Kubo unpins slowly" {
+	local fd relay
+	python3 "$BATS_TEST_DIRNAME/lib/slow-kubo.py" "$PWD/api" "$kubo_port" pin/rm 5 >/dev/null 3>&- &
+	relay=$!
+	wait_for 10 test -S api
+	pinfs_stop "$M"
+	CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/unix$PWD/api pinfs_start "$M" "$C"
+	head -c 3000000 /dev/urandom >"$M/files/played"
+	sync "$M/files/played"
+	exec {fd}<"$M/files/played"
+	rm "$M/files/played"
+	# shellcheck disable=SC2016 # the inner shell expands it
+	refused "Device or resource busy" bash -c 'echo played >"$1/ipfs/free"' _ "$M"
+	why_says 'still has the removed file "played" open'
+	exec {fd}<&-
+	echo played >"$M/ipfs/free"
+	jq -e '.peer_map[] | .freed_bytes > 2900000' "$M/ipfs/gc.result"
+	pinfs_stop "$M"
+	kill "$relay"
+	pinfs_start "$M" "$C"
+}
+
 @test "a count works while Kubo is stopped, and says why if it cannot read the repository" {
 	cid=$(kubo_add "$BATS_TEST_NAME")
 	pin "$cid"

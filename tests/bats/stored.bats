@@ -796,7 +796,7 @@ no_copy() {
 
 @test "sync does not wait until Kubo has listed all its pins after a start" {
 	local relay
-	python3 "$BATS_TEST_DIRNAME/lib/stall-listing.py" "$D/api" "$kubo_port" >"$D/stalled" 3>&- &
+	python3 "$BATS_TEST_DIRNAME/lib/slow-kubo.py" "$D/api" "$kubo_port" 'pin/ls(?!\S*arg=)' inf >"$D/stalled" 3>&- &
 	relay=$!
 	wait_for 10 test -S "$D/api"
 	pinfs_init "$(cfg 9)"

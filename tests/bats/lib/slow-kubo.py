@@ -1,6 +1,6 @@
-"""stall-listing.py SOCKET PORT: relays a Unix socket to the Kubo at that port, except requests that list all pins.
+"""slow-kubo.py SOCKET PORT PATTERN SECONDS: relays a Unix socket to the Kubo at that port.
 
-It prints a line for each such request, which never gets an answer.
+It delays each request whose command matches the regular expression by SECONDS, which can be "inf", and prints a line.
 """
 import asyncio
 import re
@@ -9,9 +9,9 @@ import sys
 
 async def copy(source, target):
     while data := await source.read(65536):
-        if re.match(rb"POST /api/v0/pin/ls(?!\S*arg=)", data):
+        if re.match(b"POST /api/v0/" + sys.argv[3].encode(), data):
             print("stalled", flush=True)
-            continue
+            await asyncio.sleep(float(sys.argv[4]))
         target.write(data)
         await target.drain()
     target.close()
