@@ -325,6 +325,7 @@ uploads_until_end() {
 	wait $!
 	cid=$(jq -er .cid answer)
 	kubo_pinned "$cid" recursive
-	[ "$(kubo_rpc "refs?recursive=true&arg=$cid" | grep -c '"Err":""')" = 4000 ]
+	kubo_rpc "refs?recursive=true&arg=$cid" -m $((120 * PINFS_SLOW)) >refs
+	[ "$(grep -c '"Err":""' refs)" = 4000 ]
 	rm "$M/pins/$cid.json"
 }
