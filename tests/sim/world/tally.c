@@ -66,6 +66,7 @@ static const char *const names[COUNTER_NR] = {
 	[VERSION_FULL_DISK] = "5.full_disk",
 	[VERSION_DESTROYED] = "5.destroyed",
 	[COPY_UNSCRUBBED] = "6.unscrubbed",
+	[REPORT_OF_STALE_PIN] = "8.stale_pin",
 	[NOT_WHOLE] = "9.not_whole",
 	[FAILED_FULL_DISK] = "13.full_disk",
 	[FAILED_CRASH] = "13.crash",
