@@ -342,6 +342,42 @@ storage_max() {
 	[ ! -e "$HOME/pinfs" ]
 }
 
+# signal_at_end SCRIPT CHILD: sends SIGTERM to the script when its child has ended, usually before the script runs again.
+# For that, it keeps the script's processor busy, and the script gets the lowest priority.
+signal_at_end() {
+	local processor
+	processor=$(ps -o psr= -p "$1")
+	taskset -pc "${processor// /}" "$1"
+	chrt --idle -p 0 "$1"
+	# shellcheck disable=SC2016
+	timeout $((20 * PINFS_SLOW)) taskset -c "${processor// /}" bash -c "$(declare -f alive)"'
+		kill -CONT "$2"
+		while alive "$2"; do :; done
+		kill -TERM "$1" || true' bash "$1" "$2"
+	chrt --other -p 0 "$1" || true # The root of a user namespace may not do that.
+}
+
+# bats test_tags=root
+@test "a signal that arrives just as pinfs ends does not keep the script and Kubo running" {
+	local round script peer
+	real_kubo
+	for round in 1 2; do
+		stage "round $round"
+		run_both
+		script=$(cat "$log.pid")
+		peer=$(pgrep -P "$script" -x pinfs)
+		kill -STOP "$peer"
+		wait_for 10 fails grep -E '^State:\s[^T]' "/proc/$peer"/task/*/status
+		kill -TERM "$script"
+		wait_for 10 grep -E '^ShdPnd:.*4000$' "/proc/$peer/status" # The script has passed SIGTERM on.
+		poll 3 grep -q do_wait "/proc/$script/wchan" || true       # Some kernels do not show that.
+		signal_at_end "$script" "$peer"
+		wait_for 20 gone "$script"
+		wait "$script"
+		kubo_ended
+	done
+}
+
 @test "Kubo ends also if pinfs or the script is killed" {
 	real_kubo
 	run_both
