@@ -229,6 +229,19 @@ static void on_up(struct host_watch *watch, const struct peerid *peer)
 	set_speaks(exchange, peer, host_speaks(exchange->host, peer, protocol[0]));
 }
 
+/* A Go peer accepts connections before its bitswap has started, and that bitswap asks a peer for
+ * blocks only if a connection to it opens later. So a peer that announces bitswap late gets one. */
+static void on_changed(struct host_watch *watch, const struct peerid *peer)
+{
+	struct exchange *exchange = container_of(watch, struct exchange, watch);
+	const struct partner *partner = exchange_find(exchange, peer);
+	const bool speaks = host_speaks(exchange->host, peer, protocol[0]);
+
+	if (speaks && !(partner && partner->speaks))
+		host_add_connection(exchange->host, peer);
+	set_speaks(exchange, peer, speaks);
+}
+
 static void on_down(struct host_watch *watch, const struct peerid *peer)
 {
 	set_speaks(container_of(watch, struct exchange, watch), peer, false);
@@ -297,7 +310,8 @@ int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config
 		return err_sys(e, r, "starting bitswap");
 	}
 	uv_timer_init(loop, &exchange->timer);
-	exchange->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
+	exchange->watch =
+	    (struct host_watch){ .up = on_up, .changed = on_changed, .down = on_down };
 	host_watch(host, &exchange->watch);
 	*ret = exchange;
 	return 0;

@@ -195,6 +195,15 @@ int host_connect(struct host *host, const struct peerid *peer, host_connect_done
 	return r;
 }
 
+void host_add_connection(struct host *host, const struct peerid *peer)
+{
+	struct peer *entry = peer_find(host, peer);
+
+	if (!host->closing && peer_link(entry) && !entry->dial &&
+	    entry->n_links < HOST_PER_PEER_MAX)
+		dial_start(host, entry);
+}
+
 static size_t count_kept(const struct host *host)
 {
 	size_t n = 0;

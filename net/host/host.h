@@ -156,6 +156,10 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
  * are -EINVAL if @peer is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
 int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
+/* Dials the connected @peer once for a further connection. The present ones stay open. Does nothing
+ * if @peer is being dialled, or has HOST_PER_PEER_MAX connections. */
+void host_add_connection(struct host *host, const struct peerid *peer);
+
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to a limit between 10 s and 5 minutes (host_peer.c). The
  * peer's connections are not closed when the host has too many (host_options.high_water), and its

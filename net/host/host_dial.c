@@ -116,6 +116,7 @@ struct dial {
 	size_t n_links, n_lookups; /* in progress */
 	uint64_t next_at;          /* ms: when to try the next target */
 	bool waiting;              /* queued until fewer than HOST_DIALS_MAX are in progress */
+	bool is_additional;        /* the peer had a direct connection when the dial began */
 	struct err why;            /* all errors so far, joined */
 };
 
@@ -246,7 +247,8 @@ static void host_dial_step(struct dial *dial, uint64_t now)
 
 	if (!dial->peer || dial->waiting)
 		return;
-	more = !peer_direct_link(dial->peer); /* the peer may have connected to us meanwhile */
+	/* The peer may have connected to us meanwhile. */
+	more = dial->is_additional || !peer_direct_link(dial->peer);
 	while (more && dial->next < dial->targets.n && (dial->n_links == 0 || now >= dial->next_at))
 		try_next(dial);
 	if (more && dial->next < dial->targets.n)
@@ -331,6 +333,7 @@ void dial_start(struct host *host, struct peer *peer)
 	}
 	dial->host = host;
 	dial->peer = peer;
+	dial->is_additional = peer_direct_link(peer) != NULL;
 	peer->dial = dial;
 	peer->was_refused = false;
 	list_add_tail(&host->dials, &dial->item);

@@ -27,7 +27,7 @@ struct host {
 	struct stream_protocol offers[OFFERS_MAX];
 	size_t n_offers;
 	struct list watches, streams;
-	size_t n_opened;
+	size_t n_opened, n_added;
 	bool refuse;
 };
 
@@ -199,6 +199,11 @@ size_t host_fake_opened(const struct host *h)
 	return h->n_opened;
 }
 
+size_t host_fake_added(const struct host *h)
+{
+	return h->n_added;
+}
+
 enum stream_fake_state stream_fake_state(const struct stream *s)
 {
 	return s->state;
@@ -272,6 +277,11 @@ void host_watch(struct host *h, struct host_watch *w)
 void host_unwatch(struct host *h, struct host_watch *w)
 {
 	list_del(&w->item);
+}
+
+void host_add_connection(struct host *host, const struct peerid *peer)
+{
+	host->n_added++;
 }
 
 bool host_relay_of(const struct host *host, const struct peerid *peer, struct peerid *ret)

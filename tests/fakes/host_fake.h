@@ -24,6 +24,8 @@ struct stream *host_fake_inbound(struct host *h, const struct peerid *peer, cons
 struct stream *host_fake_outbound(struct host *h, const struct peerid *peer);
 /* Number of streams opened to the peer so far. */
 size_t host_fake_opened(const struct host *h);
+/* Number of calls of host_add_connection so far. */
+size_t host_fake_added(const struct host *h);
 
 /* The state of a stream. It can be read after the tested code has released the stream. */
 enum stream_fake_state {

@@ -80,3 +80,33 @@ is_ready() {
 		pins_are 0 "$(mnt "$n")"
 	done
 }
+
+# add_peer N M: host N connects to host M.
+add_peer() {
+	peer_address "$2" >"$(mnt "$1")/peers/add"
+}
+
+@test "a Go peer gets the pins of a peer that has connected while it was starting" {
+	local starting gate=$BATS_TEST_TMPDIR/gate
+	host_add 7
+	host_add 8
+	go_init 8
+	go_start 8
+	ours_init 7
+	peers_know 7 8
+	ours_start 7
+	go_pin 8 "$(cid_of before)"
+	wait_for 20 ours_has 7 "$(cid_of before)"
+	wait_for 20 is_ready 7
+	go_stop 8
+	touch "$(mnt 7)/pins/$(cid_of meanwhile).json"
+	# The Go peer opens this log when it listens already, and before its bitswap starts. It waits for a reader.
+	mkfifo "$gate"
+	config_set "$(cfg 8)" ".api.restapi.http_log_file = \"$gate\""
+	go_start 8 3>&- &
+	starting=$!
+	wait_for 30 add_peer 7 8
+	cat "$gate" >/dev/null 2>&1 3>&- &
+	wait "$starting"
+	wait_for 20 go_has 8 "$(cid_of meanwhile)"
+}

@@ -194,6 +194,19 @@ BENCH_TEST(who_does_not_speak_it_is_not_asked)
 	host_fake_down(b->host, peer_id(1));
 }
 
+BENCH_TEST(only_a_peer_that_announces_bitswap_late_gets_a_further_connection)
+{
+	up(b, 1);
+	host_fake_changed(b->host, peer_id(1), SPEAKS);
+	host_fake_up(b->host, peer_id(2), NOT_YET, true);
+	host_fake_changed(b->host, peer_id(2), NOT_YET);
+	assert_int_equal(0, host_fake_added(b->host));
+	host_fake_changed(b->host, peer_id(2), SPEAKS);
+	assert_int_equal(1, host_fake_added(b->host));
+	host_fake_changed(b->host, peer_id(2), SPEAKS);
+	assert_int_equal(1, host_fake_added(b->host));
+}
+
 BENCH_TEST(what_comes_on_our_stream_means_nothing)
 {
 	up(b, 1);

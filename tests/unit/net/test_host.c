@@ -169,6 +169,30 @@ HOSTS_TEST(a_stream_needs_a_connection)
 			 host_open(f->b->h, node_id(f->a), test_protocol, 1, &talk_ops, &t, &t.s));
 }
 
+HOSTS_TEST(further_connections_leave_the_first_one_open_and_have_a_limit)
+{
+	const struct peer *dialled, *dialler;
+	struct talk talk;
+
+	node_learn(f->b, f->a);
+	host_add_connection(f->b->h, node_id(f->a));
+	assert_null(peer_find(f->b->h, node_id(f->a)));
+	node_join(f->b, f->a);
+	talk_open(&talk, f->b, node_id(f->a));
+	until(f, talk.agreed);
+	dialled = peer_find(f->b->h, node_id(f->a));
+	dialler = peer_find(f->a->h, node_id(f->b));
+	for (size_t count = 2; count <= HOST_PER_PEER_MAX; count++) {
+		host_add_connection(f->b->h, node_id(f->a));
+		until(f, dialled->n_links == count && dialler->n_links == count);
+	}
+	host_add_connection(f->b->h, node_id(f->a));
+	assert_null(dialled->dial);
+	assert_int_equal(0, talk.ended);
+	assert_int_equal(0, f->a->downs + f->b->downs);
+	host_disconnect(f->b->h, node_id(f->a));
+}
+
 /* ---- disconnecting ---- */
 
 HOSTS_TEST(disconnecting_tells_both_sides)
