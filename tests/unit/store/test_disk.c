@@ -6,6 +6,15 @@
 #include "store/internal.h"
 #include "tests/lib/store_fixture.h"
 
+/* The thread that writes checks the disk whenever it is idle, which changes the state that these
+ * tests examine. So they run without it. */
+int __wrap_writer_start(struct store *s);
+
+int __wrap_writer_start(struct store *s)
+{
+	return 0;
+}
+
 static int change(struct store *s)
 {
 	struct store_txn *t;
