@@ -48,9 +48,10 @@ touching() {
 	[ "$(pgrep -cx touch)" -eq "$1" ]
 }
 
+# short_deadline [SECONDS]
 short_deadline() {
 	pinfs_stop "$M"
-	config_set "$C" ".fuse.commit_deadline = \"${PINFS_SLOW}s\""
+	config_set "$C" ".fuse.commit_deadline = \"$((${1:-1} * PINFS_SLOW))s\""
 	pinfs_start "$M" "$C"
 }
 
@@ -68,8 +69,10 @@ short_deadline() {
 }
 
 @test "a large batch may take longer than fuse.commit_deadline while it is being written" {
-	short_deadline
-	local n=$((100000 / PINFS_SLOW))
+	local n=$((100000 / PINFS_SLOW)) seconds=1
+	# Each step of the batch must end within the deadline. With the thread sanitizer, one takes up to a second of CPU time.
+	! grep -qa __tsan_init "$PINFS" || seconds=3
+	short_deadline "$seconds"
 	batch_lines "$n" many >"$BATS_TEST_TMPDIR/batch"
 	cp "$BATS_TEST_TMPDIR/batch" "$M/batch"
 	pins_are "$n"
