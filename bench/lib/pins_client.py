@@ -31,7 +31,7 @@ REST_CLIENTS = 8
 KUBO_CLIENTS, KUBO_LIST_LENGTH = 4, 64
 # The pause between two polls is this share of the time so far, so a slow system is hardly polled more than a fast one.
 PAUSE_SHARE, SHORTEST_PAUSE_S = 0.03, 0.03
-UNPINNING_ACTIONS = ('delete', 'kubo-unpin')
+UNPINNING_ACTIONS = ('delete', 'batch-unpin', 'kubo-unpin')
 
 # ---- content ----
 
@@ -156,6 +156,9 @@ def act(action: str, folder: Path, cids: list[str], mount: Path | None) -> None:
         if mount:
             (mount / 'state/allow').write_text(f'{len(cids)}\n')
         in_parallel(REST_CLIENTS, lambda cid: request(REST_PORT, 'DELETE', f'/pins/{cid}'), cids)
+    elif action == 'batch-unpin' and mount:
+        (mount / 'state/allow').write_text(f'{len(cids)}\n')
+        (mount / 'batch').write_text(''.join(f'-{cid}\n' for cid in cids))
     elif action == 'kubo-pin':
         in_parallel(KUBO_CLIENTS, kubo_pin_list, lists)
     elif action == 'kubo-unpin':

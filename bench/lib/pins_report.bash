@@ -48,7 +48,7 @@ pins_report_size() {
 	done
 }
 
-# Only the syncs limit the unpins, so the other rows have no target.
+# An import also transfers and checks the content, so only the unpins have a target.
 pins_report_layout() {
 	local row new old share cell target
 	printf '\n%s\n\n' "The time of pinfs with a new repository, and with one of 0.4.0:"
@@ -57,7 +57,7 @@ pins_report_layout() {
 		new=$(result seconds "$row" pinfs) old=$(result seconds "$row" old-repository)
 		share=$(quotient "$new" "$old")
 		cell=$(with_unit "$share" "") target=
-		[ "$row" != unpin ] || cell=$(verdict "$share" "" 0.65) target="≤ 0.65"
+		[[ $row != @(unpin|batch) ]] || cell=$(verdict "$share" "" 0.65) target="≤ 0.65"
 		print_line "${row_title[$row]}" "$(with_unit "$new" " s")" "$(with_unit "$old" " s")" "$cell" "$target"
 	done
 }

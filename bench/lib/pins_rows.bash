@@ -6,8 +6,8 @@
 # the peer and Kubo, CPU seconds of the peer, and calls to Kubo per pin. A failure has the word "failed" in place of the
 # last four.
 
-parts=(far trees near)
-declare -A part_pins=([far]=1000 [trees]=400 [near]=2000) # These are the sizes at scale 1.
+parts=(far trees near batch)
+declare -A part_pins=([far]=1000 [trees]=400 [near]=2000 [batch]=2000) # These are the sizes at scale 1.
 
 chosen_rows=()
 declare -A row_part=() row_target=() row_title=()
@@ -22,7 +22,8 @@ row far far 0.3 "import, round trip of $round_trip_ms ms"
 row trees trees 0.3 "import, four blocks each, $round_trip_ms ms"
 row near near 0.7 "import, same machine"
 row refill near 0.8 "refill an emptied Kubo"
-row unpin near 0.8 "unpin"
+row unpin near 0.8 "unpin, one by one"
+row batch batch 0.8 "unpin, as a list"
 
 # task_size ROW KIND SIZE: prints the number of pins, which is the same for all kinds. files_report.bash needs this name.
 task_size() {
@@ -89,6 +90,11 @@ part_near() {
 		system refill refill
 	fi
 	! row_is_chosen unpin || system unpin unpin
+}
+
+part_batch() {
+	import_from near unrecorded 0
+	system batch batch
 }
 
 # ---- the turns ----

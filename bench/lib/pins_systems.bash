@@ -5,8 +5,8 @@
 # from their layout as pinfs does.
 #
 # The kind of a turn is pins_go, pins_kubo or pins_pinfs, so "system ACTION" calls KIND_ACTION or default_ACTION.
-# KIND_prepare does the part of an import that is not measured. KIND_import, KIND_refill and KIND_unpin get the name of
-# the row, and measure it.
+# KIND_prepare does the part of an import that is not measured. KIND_import, KIND_refill, KIND_unpin and KIND_batch get
+# the name of the row, and measure it.
 
 round_trip_ms=100
 delay_port=14001 # Host 1 reaches the source at this local port with that round trip.
@@ -81,6 +81,11 @@ default_unpin() {
 	pins_measure "$1" delete
 }
 
+# The Go peer has no request that removes several pins, and Kubo alone always gets lists.
+default_batch() {
+	system unpin "$1"
+}
+
 # ---- the Go peer ----
 
 # The peer begins to pin by itself when it is ready. It is stopped by SIGSTOP at that moment, until the measurement.
@@ -117,6 +122,10 @@ pins_pinfs_import() {
 
 pins_pinfs_unpin() {
 	pins_measure "$1" delete --mount "$work/m1"
+}
+
+pins_pinfs_batch() {
+	pins_measure "$1" batch-unpin --mount "$work/m1"
 }
 
 # ---- Kubo alone ----
