@@ -43,6 +43,14 @@ int task_may_change(struct content_task *task)
 	return cluster->may_change(cluster->arg, &task->error);
 }
 
+int task_may_add(struct content_task *task)
+{
+	const struct content_cluster *cluster = &task->content->cluster;
+	const int r = task_may_change(task);
+
+	return r < 0 || !cluster->may_add ? r : cluster->may_add(cluster->arg, &task->error);
+}
+
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms)
 {
 	return failed_ms && task->began_ms <= failed_ms + CONTENT_FAILED_MS;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "daemon/kubo/kubo_key.h"
+#include "daemon/kubo/kubo_private.h"
 #include "daemon/kubo/kubo_rules.h"
 #include "daemon/kubo/kubo_tell.h"
 #include "daemon/probe.h"
@@ -72,6 +73,12 @@ int first_start_init(const struct options *options, struct err *e)
 
 		free(by_default);
 		exit(has_obstacle ? EXIT_FAILURE : EXIT_SUCCESS);
+	}
+	if (question && strcmp(question, "private") == 0) {
+		const bool is_private = io.folder && kubo_private_advise(io.folder);
+
+		free(by_default);
+		exit(is_private ? EXIT_SUCCESS : EXIT_FAILURE);
 	}
 	is_new = io.folder && !is_for_existing(options) &&
 		 (first_start_is_by_run() ? lacks_config(io.folder) : is_vacant(io.folder));

@@ -11,7 +11,9 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cluster/links/exposure.h"
 #include "cluster/members/seen.h"
+#include "content/content.h"
 #include "daemon/daemon.h"
 #include "daemon/handshake.h"
 #include "daemon/init.h"
@@ -20,6 +22,7 @@
 #include "daemon/mountpoint.h"
 #include "daemon/unstored.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 #define PASTE_MS 300
@@ -265,19 +268,32 @@ static void print_reached(const struct join *join, const struct handshake *membe
 			    member->name);
 }
 
-/* A peer follows the mode of the cluster, so an old invitation could disclose its own files. */
+/* Whether this machine was private or has files, and its user has not chosen to publish them. */
+static bool has_private_content(const struct join *join)
+{
+	const struct config *config = join->config;
+	struct privacy_facts facts;
+
+	if (!config)
+		return false;
+	facts = exposure_read(config->folder, &config->cluster, &config->kubo);
+	return !privacy_chose_public(&facts) &&
+	       (facts.stored == PRIVACY_PRIVATE || content_was_used(join->data_folder));
+}
+
+/* The invitation can be older than the mode of the cluster, so the member's Kubo counts too. */
 static int check_privacy(const struct join *join, const struct handshake *member, struct err *e)
 {
-	if (join->plan.state != INIT_JOIN_IS_NEW || !member->kubo_lacks_key)
+	if (join->plan.state != INIT_JOIN_IS_NEW ||
+	    (join->invitation.is_private && !member->kubo_lacks_key))
 		return 0;
-	if (join->invitation.is_private && join->config)
+	if (has_private_content(join))
 		return err_set(
 		    e, -EPERM,
-		    "the invitation says that the cluster is private, but the Kubo of %s is not, "
-		    "so "
-		    "anyone could read the files of this machine. If you accept that, use a new "
-		    "invitation; otherwise see health/problems there",
-		    member->name);
+		    "the Kubo of %s is not private, so anyone could read the files of this "
+		    "machine; to prevent that, run there: %s, and use a new invitation; "
+		    "to publish the files instead, first run here: %s",
+		    member->name, program_private_command(), program_public_command());
 	fputs("The cluster is not private: any IPFS node that knows a CID can read that content.\n",
 	      stderr);
 	return 0;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "ipfs/kubo_version.h"
+#include "ipfs/swarm_key.h"
 #include "net/host/listen_all.h"
 #include "util/program.h"
 
@@ -69,8 +70,10 @@ static void closed(void *arg)
 static void describe(const struct kubo_id *id, struct kubo_answer *answer)
 {
 	memcpy(answer->id, id->id, sizeof(answer->id));
-	for (size_t i = 0; i < id->n_addresses; i++)
+	for (size_t i = 0; i < id->n_addresses; i++) {
 		answer->is_exhaustible |= kubo_version_is_exhaustible(id->agent, id->addresses[i]);
+		answer->lacks_key |= swarm_key_is_excluded_by(id->addresses[i]);
+	}
 }
 
 static void on_answer(void *arg, int status, const struct kubo_id *id, const struct err *e)

@@ -24,6 +24,7 @@ struct kubo_answer {
 	    text[KUBO_ANSWER_MAX]; /* Kubo's version if @up is true, otherwise the error message. */
 	char id[PEERID_TEXT_MAX];  /* Kubo's peer ID if @up is true, otherwise empty. */
 	bool is_exhaustible;       /* See kubo_version_is_exhaustible. */
+	bool lacks_key;            /* Its addresses prove that it is not private. */
 };
 
 #define PROBE_KUBO_MS 10000 /* A running peer also reports that Kubo hangs after this time. */

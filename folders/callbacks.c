@@ -9,6 +9,7 @@
 #include "cluster/context/request.h"
 #include "cluster/holders/choices.h"
 #include "cluster/holders/no_copies.h"
+#include "cluster/links/exposure.h"
 #include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
@@ -188,6 +189,11 @@ static int may_change(void *arg, struct err *e)
 	if (change_check_peer(cluster_of(arg), CHANGE_INPUT_FILES, &reason) == 0)
 		return 0;
 	return err_set(e, -EROFS, "%s", reason.msg);
+}
+
+static int may_add(void *arg, struct err *e)
+{
+	return exposure_admit(cluster_of(arg), e);
 }
 
 static void keep(void *arg, int64_t since)
@@ -441,6 +447,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .is_safe = is_safe,
 					 .ask_for_block = ask_for_block,
 					 .may_change = may_change,
+					 .may_add = may_add,
 					 .keep = keep,
 					 .hold = hold,
 					 .await_holds = await_holds,

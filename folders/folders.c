@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "cluster/cluster.h"
+#include "cluster/links/exposure.h"
+#include "cluster/links/privacy.h"
 #include "cluster/report.h"
 #include "content/content.h"
 #include "content/sync.h"
@@ -45,6 +47,26 @@ void folders_set_unstored(struct folders *folders, uint64_t names, const struct 
 	pthread_mutex_unlock(&folders->lock);
 }
 
+static bool has_folders(struct folders *folders)
+{
+	struct store_txn *txn;
+	bool found;
+
+	if (store_read(folders->cluster->opt.store, &txn) < 0)
+		return false;
+	found = folders_are_in(folders, txn);
+	store_read_end(txn);
+	return found;
+}
+
+/* In a private cluster, the problem kubo_without_key has the cause. */
+static void report_exposure(struct folders *folders, struct problems *problems)
+{
+	if (exposure_verdict(folders->cluster) == PRIVACY_EXPOSED &&
+	    !privacy_is_private(folders->cluster) && has_folders(folders))
+		problems_add(problems, PROBLEM_FILES_EXPOSED);
+}
+
 void folders_report(struct folders *folders, struct problems *problems)
 {
 	struct content *content = folders_content(folders);
@@ -58,6 +80,7 @@ void folders_report(struct folders *folders, struct problems *problems)
 	last_copy_problems(folders, problems);
 	folder_choices_problems(folders, problems);
 	splits_problems(folders, problems);
+	report_exposure(folders, problems);
 	cluster_report(folders->cluster, problems);
 }
 
@@ -252,6 +275,7 @@ int folders_start(struct folders *folders, const struct folders_mount *mount, st
 					   .memory = memory_limit(),
 					   .cluster = callbacks_for_content(folders),
 					   .expire_names = expire_names };
+	int r;
 
 	folders->mount = *mount;
 	if (opt->kubo) {
@@ -263,7 +287,10 @@ int folders_start(struct folders *folders, const struct folders_mount *mount, st
 	}
 	if (opt->kubo && !mount->read_only)
 		content.data_folder = opt->data_folder;
-	return content_new(&content, &folders->content, e);
+	r = content_new(&content, &folders->content, e);
+	if (r == 0 && opt->kubo && (content_is_used(folders->content) || has_folders(folders)))
+		exposure_note_files(folders->cluster);
+	return r;
 }
 
 struct content *folders_content(const struct folders *folders)

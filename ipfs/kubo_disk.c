@@ -13,6 +13,7 @@
 #include "types/cid_block.h"
 #include "types/sha256_many.h"
 #include "util/base_enc.h"
+#include "util/clock.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
@@ -138,6 +139,16 @@ enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_re
 	matches = is_configured(cfg, (const char *)address, n);
 	free(address);
 	return matches ? KUBO_DISK_RUNNING : KUBO_DISK_NONE;
+}
+
+/* Kubo reads its settings and its key, and then writes the file `api`. */
+int64_t kubo_disk_started_ns(const struct path *repository)
+{
+	struct stat api;
+
+	if (stat(path_in(repository->s, "api").s, &api) < 0)
+		return INT64_MAX;
+	return api.st_mtim.tv_sec * NS_PER_S + api.st_mtim.tv_nsec;
 }
 
 /* Source: go-ds-flatfs with Kubo's default, next-to-last/2. The name of a file is the multihash in

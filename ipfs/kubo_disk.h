@@ -40,6 +40,10 @@ bool kubo_disk_default(struct path *ret);
  * to the Kubo at the address in @cfg, and whether that Kubo is running. */
 enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository);
 
+/* Returns the Unix time at which the Kubo of @repository has started, or INT64_MAX if it is
+ * stopped. */
+int64_t kubo_disk_started_ns(const struct path *repository);
+
 /* Reads and parses the JSON file @name in the folder @repository. Returns the JSON value, which the
  * caller releases with json_decref, or NULL if the file cannot be read. */
 json_t *kubo_disk_document(const char *repository, const char *name);

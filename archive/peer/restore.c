@@ -8,6 +8,7 @@
 #include "archive/peer/refill.h"
 #include "archive/peer/restore_report.h"
 #include "cluster/context/context.h"
+#include "cluster/links/exposure.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
 #include "store/pinset.h"
@@ -25,6 +26,7 @@ struct selection {
 	struct spool present, earlier;
 	struct pin pin; /* the pin in question */
 	struct buf line;
+	bool has_folders; /* A selected pin was made in files/. */
 	/* The latest earlier version of a chosen name or CID, and when it was stored. */
 	struct pin latest;
 	int64_t latest_time;
@@ -53,8 +55,12 @@ static void selection_deinit(struct selection *selection)
 static int selection_add(struct selection *selection, const struct pin *pin, const void *line,
 			 size_t n)
 {
+	struct version_info info;
+
+	version_info_read(pin, &info);
+	selection->has_folders |= version_is_made(&info);
 	archive_job_count(selection->job, ARCHIVE_PINS, 1);
-	return spool_append(version_pin_is_earlier(pin) ? &selection->earlier : &selection->present,
+	return spool_append(version_is_earlier(&info) ? &selection->earlier : &selection->present,
 			    line, n);
 }
 
@@ -112,8 +118,11 @@ static int deliver(const struct archive_peer *peer, const struct selection *sele
 		   char advice[ADVICE_MAX], struct err *e)
 {
 	struct delivery *delivery;
-	int r = delivery_new(peer, selection->packs, selection->adding, &delivery, e);
+	int r = selection->has_folders ? exposure_admit(peer->cluster, e) : 0;
 
+	if (r < 0)
+		return err_wrap(e, r, "no folder is restored");
+	r = delivery_new(peer, selection->packs, selection->adding, &delivery, e);
 	if (r < 0)
 		return r;
 	r = selection->adding ? 0 : delivery_refill(delivery, e);

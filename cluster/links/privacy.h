@@ -2,9 +2,10 @@
  * Tracks the mode of the cluster's Kubo nodes. The mode is private if the nodes share a swarm key,
  * a secret that excludes all other IPFS nodes. Otherwise the mode is open.
  *
- * When this peer joins a cluster, the module adopts the members' mode. It also reports members
- * whose Kubo uses a different key. The module writes the mode and the key to the configuration
- * folder; packages/pinfs-kubo applies both to Kubo's repository.
+ * When this peer joins a cluster, the module adopts the members' mode, unless that would publish
+ * its files (exposure.h). It also reports members whose Kubo uses a different key. The module
+ * writes the mode and the key to the configuration folder; packages/pinfs-kubo applies both to
+ * Kubo's repository.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.
@@ -19,9 +20,6 @@
 #include "util/buf.h"
 
 struct cluster;
-
-/* The file in the configuration folder that stores the mode: the word "private" or "open". */
-#define PRIVACY_FILE "kubo-network"
 
 /* Returns whether the cluster is private, so that the Kubo of a new member needs the swarm key. */
 bool privacy_is_private(struct cluster *cluster);

@@ -3,7 +3,8 @@
  * key, and otherwise open. The rules define:
  * - how pings (the heartbeats of peers) encode the mode;
  * - when a peer adopts the mode of the members;
- * - when the swarm keys of two Kubo nodes differ, and what is wrong with that of this peer.
+ * - when the swarm keys of two Kubo nodes differ, and what is wrong with that of this peer;
+ * - when Kubo may get the content of files/.
  *
  * The functions are pure, so any thread may call them.
  * Source: "The key of Kubo's network" in docs/dev/formats.md.
@@ -16,11 +17,16 @@
 #include <stdint.h>
 
 #include "ipfs/swarm_key.h"
+#include "util/buf.h"
+
+/* The file in the configuration folder that stores the mode: the word "private" or "open". */
+#define PRIVACY_FILE "kubo-network"
+#define PRIVACY_FILE_MAX 64
 
 /* Whether the Kubo of a peer belongs to a private network. */
 enum privacy_mode {
 	/* No mode is stated: the file kubo-network is missing from the configuration folder, or the
-	 * ping comes from ipfs-cluster-service or an earlier release of pinfs. */
+	 * ping comes from ipfs-cluster-service. */
 	PRIVACY_UNSAID,
 	/* The peer may still adopt the members' mode, for example because it is just joining. */
 	PRIVACY_UNDECIDED,
@@ -35,6 +41,9 @@ const char *privacy_mode_name(enum privacy_mode mode);
 /* Returns the mode that @text names, or PRIVACY_UNSAID if it names none. Trailing white space is
  * ignored. */
 enum privacy_mode privacy_mode_parse(const char *text, size_t n);
+
+/* Returns the mode in @text, the content of PRIVACY_FILE, or PRIVACY_UNSAID if it is invalid. */
+enum privacy_mode privacy_stored_mode(const struct buf *text);
 
 /* What a ping says about the Kubo network of its sender. */
 struct privacy_claim {
@@ -110,3 +119,34 @@ struct privacy_tally {
  *    is PRIVACY_OPEN.
  * 5. Otherwise the peer keeps tally->own. */
 enum privacy_mode privacy_decide(const struct privacy_tally *tally);
+
+/* What the addresses of Kubo have last shown (swarm_key_is_excluded_by). */
+enum privacy_addresses {
+	PRIVACY_ADDRESSES_UNSEEN, /* Kubo has not answered since the start of the peer. */
+	PRIVACY_ADDRESSES_ALLOW_KEY,
+	PRIVACY_ADDRESSES_EXCLUDE_KEY,
+};
+
+/* What a peer knows when it decides whether Kubo may get the content of files/. */
+struct privacy_facts {
+	enum privacy_mode stored; /* PRIVACY_FILE has this mode. */
+	bool chose_public;        /* The user has run "pinfs-kubo public" on this machine. */
+	enum swarm_key_state key; /* It is unknown if the peer cannot read the repository. */
+	bool runs;                /* The Kubo at the peer's address has that repository. */
+	bool key_follows_mode;    /* pinfs-kubo removes the key if the mode is open. */
+	enum privacy_addresses addresses;
+	bool has_files; /* Content of files/ was admitted before. */
+};
+
+enum privacy_verdict {
+	PRIVACY_ALLOWED,   /* Kubo is private, or the user accepts that it is not. */
+	PRIVACY_EXPOSED,   /* Kubo has no key, or is about to lose it. */
+	PRIVACY_UNCHECKED, /* Nothing is known about Kubo yet. */
+};
+
+/* Returns whether the user's choice of a public Kubo holds. Joining a private cluster ends it. */
+bool privacy_chose_public(const struct privacy_facts *facts);
+
+/* Decides whether Kubo may get new content of files/. The mode open is no choice of the user,
+ * because a peer also gets it by joining. */
+enum privacy_verdict privacy_judge(const struct privacy_facts *facts);

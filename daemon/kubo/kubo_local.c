@@ -157,7 +157,7 @@ static void set_socket(struct kubo_repository *repository, const char *stored)
 	    stat(folder.s, &theirs) == 0 && ours.st_dev == theirs.st_dev &&
 	    ours.st_ino == theirs.st_ino)
 		snprintf(repository->socket, sizeof(repository->socket), "%s", stored);
-	else
+	else if (repository->is_own)
 		kubo_local_socket_path(&repository->path, repository->socket);
 }
 
@@ -206,7 +206,7 @@ static bool is_first_line(const char *line, const struct buf *text)
 /* Takes the @address of the API, which may be NULL. */
 static void set_api(struct kubo_repository *repository, const char *address)
 {
-	const char *socket = repository->is_own ? socket_in(address) : NULL;
+	const char *socket = socket_in(address);
 	struct buf former = BUF_INIT(0);
 	const bool has_former =
 	    repository->is_own && read_small(&repository->path, KUBO_FORMER_API_FILE, &former);
@@ -215,10 +215,10 @@ static void set_api(struct kubo_repository *repository, const char *address)
 	repository->has_left_socket = has_former && !socket;
 	repository->is_at_former_api =
 	    repository->has_left_socket && address && is_first_line(address, &former);
-	if (socket) {
+	if (socket)
 		set_socket(repository, socket);
+	if (repository->socket[0] || (socket && repository->is_own))
 		address = former.len > 0 ? (const char *)former.data : KUBO_DEFAULT_ADDRESS;
-	}
 	repository->api = parse_port(address, address ? strcspn(address, "\n") : 0);
 	buf_deinit(&former);
 }

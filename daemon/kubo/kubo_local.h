@@ -11,9 +11,10 @@
 #include "ipfs/kubo_fault.h"
 #include "types/multiaddr.h"
 
-/* In a repository that it has created, pinfs-kubo can put Kubo's API at a socket of this name. */
+/* Kubo's API can be a socket of this name in the repository. pinfs-kubo puts it there in a
+ * repository that it has created, and the user in any other. */
 #define KUBO_SOCKET_NAME "api.sock"
-/* It then keeps the former address in this file of the repository. */
+/* pinfs-kubo keeps the former address in this file of the repository. */
 #define KUBO_FORMER_API_FILE "api-before-pinfs"
 
 /* pinfs-kubo writes this file in the configuration folder after each attempt to start Kubo. Its

@@ -272,6 +272,8 @@ bool kubo_socket_is_open(const struct config *config, const struct kubo_access *
 	if ((config->kubo.auth_secret && *config->kubo.auth_secret) ||
 	    multiaddr_first(&config->kubo.node_multiaddress) == MULTIADDR_UNIX)
 		return false;
+	if (kubo_rules_opening(access) == KUBO_OPEN_OF_USER)
+		return !kubo_rules_uses_socket(access);
 	if (kubo_rules_opening(access) != KUBO_CLOSED)
 		return true;
 	return access->repository.exists && !kubo_rules_uses_socket(access);

@@ -256,7 +256,7 @@ kubo_by_hand() {
 	stop_both
 	run "$script" private
 	[ "$status" -eq 1 ]
-	[[ $output == *"cp -b '$folder'/swarm.key"* ]]
+	[[ $output == *"cp -b $folder/swarm.key $repository/"* ]]
 	[ ! -e "$repository/swarm.key" ]
 	fails grep "is private" "$log"
 }

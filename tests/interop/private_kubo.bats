@@ -55,6 +55,7 @@ switch() {
 new_member() {
 	host_add "$1"
 	ours_init "$@"
+	rm "$(cfg "$1")/kubo-public"
 }
 
 # founder N: starts a new cluster on host N, which has a pin.
@@ -114,8 +115,10 @@ connects() {
 	rm "$(repository 2)/created-by-pinfs"
 	CLUSTER_SECRET=$secret run_both 2
 	wait_for 30 has_problem 1 "Kubo of peer $(peer_id 2).* has another key.* copy $(repository 1)/swarm.key"
-	wait_for 30 has_problem 2 "^the Kubo of this peer runs with the revoked key.* copy $(cfg 2)/swarm.key to $(repository 2)/"
+	wait_for 30 has_problem 2 "^the Kubo of this peer runs with the revoked key.* steps that it prints: pinfs-kubo private$"
 	fails has_problem 2 "Kubo of peer"
+	run -1 switch 2 private
+	[[ $output == *"cp -b $(cfg 2)/swarm.key $(repository 2)/"* ]]
 	cmp "$(cfg 2)/swarm.key" "$(repository 1)/swarm.key"
 
 	stage "its repository follows the secret if pinfs has created it"
@@ -217,11 +220,11 @@ connects() {
 	wait_for 60 grep -x open "$(cfg 12)/kubo-network"
 	exchange 11 12
 
-	stage "with fuse.owner_only, the gateway stays off, and the log has the command that turns it on"
+	stage "the gateway stays off, and the log has the command that turns it on"
 	wait_for 30 grep "^To turn it on, .* config Addresses.Gateway /ip4/127.0.0.1/tcp/8080$" "$(mnt 12).log"
 	jq -e '.Addresses.Gateway == []' "$(repository 12)/config"
 
-	stage "a member of an earlier release has lost its repository"
+	stage "a member has lost its repository and its mode"
 	pinfs_stop "$(mnt 12)"
 	rm -r "$(repository 12)" "$BATS_FILE_TMPDIR/data12" "$(cfg 12)/kubo-network"
 	run_both 12

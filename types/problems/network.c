@@ -5,13 +5,9 @@
 #define MAKE_PRIVATE                                                                               \
 	": ", "run here: {command}, and restart Kubo if you have started it yourself",             \
 	    .command = "{@private}", .when = "own_kubo"
-/* Since 0.37, Kubo's default settings use public services, so Kubo refuses to start with them and a
- * key. Earlier versions lack the profile. The version of another peer's Kubo can be unknown. */
-#define RESTART_WITH_KEY                                                                           \
-	"run \"ipfs config profile apply autoconf-off\" (only with Kubo 0.37 or later), and "      \
-	"restart that Kubo"
-#define COPY_KEY                                                                                   \
-	": ", "copy {cluster_key:word} to {kubo_key:word}, " RESTART_WITH_KEY, .unless = "own_kubo"
+#define ASK_FOR_STEPS                                                                              \
+	": ", "run here, and follow the steps that it prints: {command}", .command = "{@private}", \
+									  .unless = "own_kubo"
 /* Two members cannot find each other if the only peer that knew both is gone. */
 #define ADD_ADDRESS                                                                                \
 	"if a running machine of the cluster is not in peers/list, write an address from its "     \
@@ -195,13 +191,26 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 			   "folders into blocks. So the two can give the same folder different "
 			   "CIDs.",
 	},
+	[PROBLEM_FILES_EXPOSED] = {
+		"files_exposed", SEVERITY_ERROR,
+		"Kubo is not private, so other IPFS nodes can read the folders that it has, and "
+		"files/ takes no new content",
+		{ { ": ", "to make Kubo private, run on every machine: {command}",
+		    .command = "{@private}" },
+		  { "; ", "to go on as it is, which {harm}, run: {command}",
+		    .command = "{@public}", PUBLISHES } },
+		.meaning = "The cluster has folders, this peer's Kubo has no key, and nobody has "
+			   "chosen that on this machine. Usually that Kubo is older than pinfs, or "
+			   "the machine has joined a public cluster.",
+		.see = "docs/kubo.md#who-can-read-the-content",
+	},
 	[PROBLEM_KUBO_WITHOUT_KEY] = {
 		"kubo_without_key", SEVERITY_ERROR,
 		"the cluster is private, but the Kubo of this peer runs without the key, so any "
 		"IPFS node can read its content",
 		{ { ": ", "stop that Kubo, and start it with: {command}", .command = "{@kubo}",
 		    .when = "own_kubo" },
-		  { COPY_KEY } },
+		  { ASK_FOR_STEPS } },
 		.meaning = "The cluster is private, but this peer's Kubo runs without the key, so "
 			   "any IPFS node can read its content. Usually pinfs has not set up that "
 			   "Kubo, or Kubo has started before it got the key.",
@@ -212,7 +221,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"the Kubo of this peer runs with the revoked key of an earlier cluster.secret, "
 		"so machines that were shut out can still read its content",
 		{ { MAKE_PRIVATE },
-		  { COPY_KEY } },
+		  { ASK_FOR_STEPS } },
 		.meaning = "The cluster secret has changed, but this peer's Kubo still runs with "
 			   "the key of an earlier secret. So a machine that was shut out can still "
 			   "read its content.",
@@ -223,7 +232,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"the Kubo of this peer runs with another key than the one of cluster.secret, so "
 		"it exchanges no content with the peers that have that one",
 		{ { MAKE_PRIVATE },
-		  { COPY_KEY } },
+		  { ASK_FOR_STEPS } },
 		.meaning = "This peer's Kubo runs with a `swarm.key` that does not belong to the "
 			   "cluster secret. It exchanges no content with the Kubos that have the "
 			   "key of the cluster.",
@@ -235,10 +244,12 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"{end}{unless other_key}lacks the key{end}{if other_key}has another key than "
 		"the one{end} of this private cluster, so the two exchange no content",
 		{ { ": ",
-		    "copy {kubo_key:word} to its repository (usually as ~/.ipfs/swarm.key), "
-		    RESTART_WITH_KEY },
-		  { "; ", "if pinfs has created that repository, run there instead: {@private}",
-		    .when = "derived_key" } },
+		    "copy {kubo_key:word} to its repository, and take the other steps of "
+		    "\"A Kubo that pinfs has not set up\" in docs/kubo.md" },
+		  { "; ", "if that peer is a pinfs, run there instead: {@private}",
+		    .when = "derived_key" },
+		  { "; ", "to open the Kubo of this peer instead, which {harm}, run here: {@public}",
+		    .when = "keyless", PUBLISHES } },
 		.meaning = "This peer's Kubo is private, and that of another peer has no key or "
 			   "another one, so the two exchange no content. If that peer does not "
 			   "report its key, like `ipfs-cluster-service`, pinfs infers the cause "
@@ -253,11 +264,10 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    "its key is not that of the present cluster.secret; health/problems on that "
 		    "peer says what to do",
 		    .when = "other_key" },
-		  { MAKE_PRIVATE, .unless = "other_key" },
 		  { ": ",
-		    "copy its ~/.ipfs/swarm.key to the repository of this peer's Kubo, "
-		    RESTART_WITH_KEY,
-		    .when = "other_kubo", .unless = "other_key" },
+		    "run here: {command}, and {if own_kubo}restart Kubo if you have started it "
+		    "yourself{end}{unless own_kubo}follow the steps that it prints{end}",
+		    .command = "{@private}", .unless = "other_key" },
 		  { "; ", "to open the cluster instead, which {harm}, run there: {@public}",
 		    .unless = "other_key", PUBLISHES } },
 		.meaning = "The Kubo of another peer is private, and that of this peer lacks the "

@@ -355,10 +355,17 @@ config_set() {
 	rm "$file.new"
 }
 
+# choose_public DIR: records what "pinfs-kubo public" does, so that files/ works with a Kubo without a key.
+choose_public() {
+	: >"$1/kubo-public"
+	chown --reference="$1" "$1/kubo-public"
+}
+
 # config_local DIR: sets free loopback ports, short intervals and no mDNS. Kubo is expected at the
-# address that kubo_start uses, and can be started later or never.
+# address that kubo_start uses, and can be started later or never. That Kubo has no key, which the user accepts.
 config_local() {
 	local port rest proxy pinsvc
+	choose_public "$1"
 	port=$(next_port) rest=$(next_port) proxy=$(next_port) pinsvc=$(next_port)
 	config_set "$1" '
 		.cluster.listen_multiaddress = ["/ip4/127.0.0.1/tcp/\($port)"]

@@ -15,6 +15,7 @@ hosts_folder=${BATS_FILE_TMPDIR:-}
 # cluster_config DIR N [FILTER]: the configuration of a common cluster, with short intervals so that tests
 # wait for seconds only.
 cluster_config() {
+	choose_public "$1"
 	config_set "$1" "
 		.cluster.secret = \$secret
 		| .cluster.peername = \"host\" + \$n

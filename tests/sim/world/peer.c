@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/links/exposure.h"
 #include "cluster/members/newcomer_transitions.h"
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
@@ -215,6 +216,8 @@ void peer_create(struct machine *machine, bool is_on_demand)
 	snprintf(peer->address, sizeof(peer->address), "/ip4/10.0.0.%u/tcp/%d/p2p/%s",
 		 machine->index + 1, PORT, result.id);
 	edit_configuration(peer, path_in(folder.s, CONFIG_FILE).s);
+	/* The simulated Kubo has no key, and may be down at the first write. */
+	need(path_write_atomic(path_in(folder.s, EXPOSURE_CHOICE_FILE).s, "", 0, 0600, NULL) == 0);
 }
 
 /* ---- starting and ending ---- */
