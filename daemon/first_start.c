@@ -88,8 +88,6 @@ int first_start_init(const struct options *options, struct err *e)
 
 		if (needs_kubo && strcmp(question, "api") == 0)
 			kubo_tell_api(io.folder, is_new);
-		else if (needs_kubo && strcmp(question, "gateway") == 0)
-			kubo_tell_gateway(io.folder, is_new);
 		else if (needs_kubo)
 			kubo_tell_choice(io.folder, is_new, options->invitation_words);
 		free(by_default);

@@ -222,20 +222,6 @@ void kubo_tell_api(const char *folder, bool is_new)
 	config_free(config);
 }
 
-/* ---- Kubo's gateway ---- */
-
-void kubo_tell_gateway(const char *folder, bool is_new)
-{
-	struct err damage = { 0 };
-	struct config *config;
-
-	if (peek(folder, is_new, &config, &damage) < 0)
-		return;
-	if (damage.code == 0 || is_new) /* A typing error must not open the gateway. */
-		puts(config->fs.owner_only ? "off" : "on");
-	config_free(config);
-}
-
 /* ---- obstacles ---- */
 
 /* A file that the disk fails to read may name the repository. */

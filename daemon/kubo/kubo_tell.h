@@ -24,10 +24,6 @@ void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words
  * standard error. It prints nothing if the configuration is damaged. */
 void kubo_tell_api(const char *folder, bool is_new);
 
-/* Prints "on" if a repository without a key gets back the gateway that the script has removed, and
- * "off" if only the user may turn it on. It prints nothing if the configuration is damaged. */
-void kubo_tell_gateway(const char *folder, bool is_new);
-
 /* Returns whether an obstacle prevents the start of Kubo, and explains it on standard error. For a
  * missing repository, it also prints the line "missing". The script passes the facts in variables:
  * PINFS_IPFS is the program, PINFS_IPFS_VERSIONS the output of its `version --all`, and

@@ -353,7 +353,7 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 
 *owner_only* = false (*pinfs --init* and a first start write true)
 	With true, the Kubo of *pinfs-kubo* gets a socket that other accounts cannot
-	use, and gets no gateway when it becomes open; see PRIVACY in *pinfs*(1).
+	use; see PRIVACY in *pinfs*(1).
 	And a browser that would get the rights of an account by *http_rights* is
 	refused at local names such as _nas.local_, unless *cors_allowed_origins*
 	lists them.

@@ -61,12 +61,14 @@ is_before_0_43() {
 	printf '%s\n' "$(ipfs version --number)" 0.42.999 | sort -CV
 }
 
-@test "an upgrade changes no open repository, and the start and --check name its risks and how to make it private" {
+@test "an open repository loses only its gateway, and the start and --check name its risks and how to make it private" {
 	old_repository
-	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
+	jq '.Addresses.Gateway = []' "$repository/config" >"$BATS_TEST_TMPDIR/config"
 	run_both
+	grep "^To turn it on again, .* config Addresses.Gateway $default_gateway$" "$log"
+	fails curl -s -m 20 127.0.0.1:8080
 	run -0 pinfs --check
-	[[ $output == *"warn  gateway: "*"ipfs config --json Addresses.Gateway '[]'"* ]]
+	[[ $output == *"warn  privacy: "*"pinfs-kubo private"* && $output != *"warn  gateway"* ]]
 	if is_before_0_43; then
 		[[ $output == *"warn  version: "*CVE-2026-57497* ]]
 		wait_for 20 grep "warning.* can exhaust its memory.*: pinfs-kubo private$" "$log"
@@ -75,15 +77,25 @@ is_before_0_43() {
 	fi
 	stop_both
 	grep "^Kubo is open: .* run on every machine: pinfs-kubo private$" "$log"
-	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
+	diff <(jq -S . "$repository/config") <(jq -S . "$BATS_TEST_TMPDIR/config")
 	[ ! -e "$repository/swarm.key" ]
 	[ ! -e "$folder/kubo-network" ]
 
-	stage "private undoes what public has done"
+	stage "public turns the gateway on, and private undoes what public has done"
 	"$script" public
-	fails cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
+	fails diff <(jq -S . "$repository/config") <(jq -S . "$BATS_TEST_TMPDIR/config")
+	run pinfs --check
+	[[ $output == *"warn  gateway: "*"ipfs config --json Addresses.Gateway '[]'"* && $output != *"warn  privacy"* ]]
+
+	stage "the choice that 0.5.0 has recorded only in the repository counts"
+	rm "$folder/kubo-public"
+	run_both
+	mkdir "$HOME/pinfs/files/notes"
+	stop_both
+	has_gateway "$default_gateway"
 	"$script" private
-	diff <(jq -S . "$repository/config") <(jq -S '.Addresses.Gateway = []' "$BATS_TEST_TMPDIR/config")
+	[ ! -e "$folder/kubo-public" ]
+	diff <(jq -S . "$repository/config") <(jq -S . "$BATS_TEST_TMPDIR/config")
 	cmp "$repository/swarm.key" "$folder/swarm.key"
 	[ "$(stat -c %a "$repository")" = 700 ]
 
@@ -130,22 +142,10 @@ applied() {
 	"$script" private
 	has_gateway none
 
-	stage "an open Kubo gets the gateway back only without fuse.owner_only, which a typing error does not turn off"
+	stage "an open Kubo gets no gateway, regardless of fuse.owner_only"
 	rm "$repository/swarm.key"
-	prepare
-	has_gateway none
-	cp "$folder/service.json" "$BATS_TEST_TMPDIR"
-	echo , >>"$folder/service.json"
-	prepare
-	has_gateway none
-	cp "$BATS_TEST_TMPDIR/service.json" "$folder"
 	CLUSTER_FUSE_OWNERONLY=false prepare
-	has_gateway "$default_gateway"
-
-	stage "a gateway that is on stays on"
-	prepare
-	has_gateway "$default_gateway"
-	"$script" private
+	has_gateway none
 
 	stage "the user turns it on at the default address"
 	ipfs config Addresses.Gateway "$default_gateway"
@@ -218,7 +218,7 @@ kubo_by_hand() {
 	kubo_by_hand
 	printf %064d 1 | pinfs --init --custom-secret
 	run_both
-	grep "^The running Kubo still shows the private files at http://127.0.0.1:8080" "$log"
+	grep "^The running Kubo still shows all files at http://127.0.0.1:8080" "$log"
 	pinfs --check | grep "^warn  gateway: .* restart Kubo$"
 	[ "$(stat -c %a "$repository")" = 700 ]
 	wait_for 30 grep "^the Kubo of this peer runs with the revoked key.* run here: pinfs-kubo private, and restart Kubo" \

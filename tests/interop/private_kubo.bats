@@ -220,8 +220,7 @@ connects() {
 	wait_for 60 grep -x open "$(cfg 12)/kubo-network"
 	exchange 11 12
 
-	stage "the gateway stays off, and the log has the command that turns it on"
-	wait_for 30 grep "^To turn it on, .* config Addresses.Gateway /ip4/127.0.0.1/tcp/8080$" "$(mnt 12).log"
+	stage "the gateway stays off"
 	jq -e '.Addresses.Gateway == []' "$(repository 12)/config"
 
 	stage "a member has lost its repository and its mode"
