@@ -29,9 +29,7 @@ struct init_service {
 	 * defaults to "mount". */
 	const char *http_rights;
 	bool on_demand;
-	/* The value of fuse.owner_only, unless the environment has one. With CONFIG_UNCHANGED, the
-	 * file lacks that key. */
-	enum config_switch owner_only;
+	bool admits_others; /* fuse.owner_only is false, unless the environment has a value. */
 	enum config_switch owner_only_option; /* This overrides both. */
 	const struct invitation *invitation;  /* The invitation of --join, or NULL. */
 };

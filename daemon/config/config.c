@@ -138,14 +138,6 @@ static void set_derived(json_t *in, struct config *config)
 	}
 }
 
-static bool has_owner_only(json_t *in, const struct conf_source *src)
-{
-	const char *variable = src->getenv ? src->getenv(CONFIG_OWNER_ONLY_VARIABLE) : NULL;
-
-	return (variable && *variable) ||
-	       conf_get(config_doc_get(in, conf_fuse.path), "owner_only");
-}
-
 /* Checks constraints across sections. */
 static int check_whole(json_t *in, const struct conf_source *src, struct err *e)
 {
@@ -184,7 +176,6 @@ static int sections_load(json_t *in, const struct conf_source *src, struct confi
 	if (r < 0)
 		return r;
 	set_derived(in, config);
-	config->has_owner_only = has_owner_only(in, src);
 	if (src->warn)
 		warn_of_unknown(in, src);
 	return 0;

@@ -27,7 +27,6 @@
 #define CONFIG_FILE "service.json"
 #define CONFIG_IDENTITY_FILE "identity.json"
 #define CONFIG_PEERSTORE_FILE "peerstore"
-#define CONFIG_OWNER_ONLY_VARIABLE "CLUSTER_FUSE_OWNERONLY"
 #define CONFIG_BYTES_MAX (1024 * 1024) /* The maximum size of a configuration file. */
 
 enum config_consensus {
@@ -58,8 +57,6 @@ struct config {
 	struct informer_config informer;
 	struct store_config store;
 	struct fs_config fs;
-	/* The file or a variable has a value for fuse.owner_only. Files of 0.3.0 have none. */
-	bool has_owner_only;
 	struct http_config restapi, pinsvcapi, ipfsproxy;
 	struct http_metrics_config metrics;
 	/* All effective values as JSON, including secrets, in the order in which

@@ -305,16 +305,3 @@ const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKE
 		return NULL;
 	return kubo_socket_explain(config, &access, out);
 }
-
-void kubo_socket_remind(const struct config *config)
-{
-	char text[KUBO_SOCKET_TEXT_MAX];
-	struct kubo_access access;
-
-	if (config->has_owner_only || kubo_local_port(&config->kubo.node_multiaddress).number == 0)
-		return;
-	kubo_socket_find(config, &access);
-	if (kubo_socket_is_open(config, &access))
-		log_warn("%s. If you want Kubo to stay open, --no-owner-only ends this warning",
-			 kubo_socket_explain(config, &access, text));
-}

@@ -3,7 +3,7 @@
  * that it has created at a Unix socket in that repository, which only the owner can enter.
  *
  * service.json keeps Kubo's default address, which then stands for that socket. So the file also
- * suits earlier releases, and a repository that has moved. A peer resolves the address once, at its
+ * suits a repository that has moved. A peer resolves the address once, at its
  * start. kubo_rules.h has the decisions, and this module collects their facts and explains them.
  *
  * The functions block. Call them on the main thread, while the configuration may still change.
@@ -53,7 +53,3 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 /* Returns the warning for --check in @out, or NULL if there is none. @config must not have been
  * resolved. */
 const char *kubo_socket_warning(const struct config *config, char out[KUBO_SOCKET_TEXT_MAX]);
-
-/* Logs a warning if Kubo is open to other accounts, and the user has never set fuse.owner_only, as
- * after an upgrade. Call it after kubo_socket_attach. */
-void kubo_socket_remind(const struct config *config);

@@ -167,22 +167,12 @@ static void print_choice(struct config *config, const char *address, bool is_new
 		explain_wait(&situation, config->folder);
 }
 
-/* Loads the configuration in @folder, or the one that a start would create if it @is_new. */
-static int peek(const char *folder, bool is_new, struct config **ret, struct err *why)
-{
-	const int r = config_peek(folder, ret, why);
-
-	if (r == 0 && is_new && !*variable(CONFIG_OWNER_ONLY_VARIABLE))
-		(*ret)->fs.owner_only = true;
-	return r;
-}
-
 void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words)
 {
 	struct buf address = BUF_INIT(0);
 	struct config *config;
 
-	if (peek(folder, is_new, &config, NULL) < 0)
+	if (config_peek(folder, &config, NULL) < 0)
 		return;
 	if (multiaddr_format(&config->kubo.node_multiaddress, &address) == 0 &&
 	    buf_terminate(&address) == 0)
@@ -201,7 +191,7 @@ void kubo_tell_api(const char *folder, bool is_new)
 	struct config *config;
 	enum kubo_opening opening;
 
-	if (peek(folder, is_new, &config, &damage) < 0)
+	if (config_peek(folder, &config, &damage) < 0)
 		return;
 	if (damage.code != 0 && !is_new) { /* A typing error must not open Kubo. */
 		config_free(config);

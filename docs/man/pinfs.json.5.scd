@@ -339,7 +339,7 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	as in the mount. With "all", all clients may do everything. "" is "all" with
 	a warning.
 
-*merge* = false (*pinfs --init* and a first start write true)
+*merge* = true
 	With true, the changes of several peers to one folder of _files/_ are
 	merged. Once the peer has been in a cluster with another one, its versions
 	get stamps, which record when each entry was written. Their CIDs then differ
@@ -351,7 +351,7 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	shows everything, fetches what is read, and keeps what was written on it
 	until other peers have that.
 
-*owner_only* = false (*pinfs --init* and a first start write true)
+*owner_only* = true
 	With true, the Kubo of *pinfs-kubo* gets a socket that other accounts cannot
 	use; see PRIVACY in *pinfs*(1).
 	And a browser that would get the rights of an account by *http_rights* is

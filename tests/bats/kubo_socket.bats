@@ -24,9 +24,9 @@ teardown() {
 	rm -f "${homes:-}"
 }
 
-# run_both [SCRIPT PINFS]: runs pinfs and Kubo as ./run does.
+# run_both: runs pinfs and Kubo as ./run does.
 run_both() {
-	PINFS_CREATE=1 "${1:-$script}" run "${2:-$PINFS}" -f </dev/null >"$log" 2>&1 3>&- &
+	PINFS_CREATE=1 "$script" run "$PINFS" -f </dev/null >"$log" 2>&1 3>&- &
 	echo $! >"$log.pid"
 	wait_for 60 test -e "$HOME/pinfs/README"
 }
@@ -196,23 +196,25 @@ subprocess.run(["bash", "-ec", "for n in 1 2 3; do echo $n >leak; sync .; done"]
 	has_socket
 }
 
-@test "an installation of 0.3.0 stays as it is, opts in with one command, and can opt out or go back" {
-	local old old_script=$BATS_TEST_TMPDIR/pinfs-kubo
-	skip_without_release 32364e88
-	old=$(release_program 32364e88)
-	git -c 'safe.directory=*' -C "$project" show 32364e88:packages/pinfs-kubo >"$old_script"
-	chmod +x "$old_script"
-	run_both "$old_script" "$old"
-	stores
-	stop
+@test "an installation of 0.3.0 gets the socket at its next start, and one command opts out or in" {
+	local recorded
+	zstd -dcq "$project/tests/stores/schema3-32364e88/installation.tzst" | tar -C "$HOME" -xf - --no-same-owner
+	recorded=$(dirname "$(<"$HOME/.local/share/pinfs/repository")")
+	sed -i "s|$recorded|$HOME|" "$HOME"/{.local/share/pinfs/repository,.ipfs-cluster/{kubo-id,store-id,lmdb/mounted}}
+	echo "written by 0.3.0" >"$BATS_TEST_TMPDIR/lines"
+	jq -e '.fuse | has("owner_only") | not' "$folder/service.json"
 	run_both
 	stores
-	has_port 5001
-	warns "--init --owner-only"
-	grep "warning.* other accounts .* --init --owner-only" "$log"
-	fails grep -E "other accounts|owner.only" "$HOME/pinfs/health/problems"
-	run -75 "$PINFS" --init --owner-only
+	has_socket
+	rpc 5001 id
+	is_checked_without_warning
+	run -75 "$PINFS" --init --no-owner-only
 	stop
+
+	stage "opting out"
+	run -0 "$PINFS" --init --no-owner-only
+	[[ $output == *"at port 5001 again"* ]]
+	warns "--init --owner-only"
 
 	stage "a Kubo that runs meanwhile keeps its port, and the peer says so"
 	start kubo ipfs daemon
@@ -237,23 +239,18 @@ subprocess.run(["bash", "-ec", "for n in 1 2 3; do echo $n >leak; sync .; done"]
 	stop pinfs
 	stop kubo
 
-	stage "./run of 0.3.0 works with the socket"
-	run_both "$old_script" "$old"
-	stores
-	stop
-
-	stage "after the other way back of docs/upgrading.md, opting in gives Kubo the socket again"
+	stage "if the user has put the former address back, opting in gives Kubo the socket again"
 	ipfs config Addresses.API "$(cat ~/.ipfs/api-before-pinfs)"
 	warns "Addresses.API stays"
 	run -0 "$PINFS" --init --owner-only
 	[[ $output == *"its API is the socket"* && $output != *"still open"* ]]
 
-	stage "after opting out, its pinfs and a Kubo of the user find each other"
+	stage "after opting out, pinfs and a Kubo of the user find each other"
 	run -0 "$PINFS" --init --no-owner-only
 	[[ $output == *"at port 5001 again"* ]]
 	start kubo ipfs daemon
 	wait_for 60 rpc 5001 id
-	PINFS=$old start_pinfs
+	start_pinfs
 	stores
 	stop pinfs
 	stop kubo
@@ -265,7 +262,6 @@ subprocess.run(["bash", "-ec", "for n in 1 2 3; do echo $n >leak; sync .; done"]
 	run_both
 	stores
 	has_port 5001
-	fails grep "other accounts" "$log" # The setting is now an explicit false.
 }
 
 @test "an address that the user has set in Kubo stays, until the advised command replaces it" {
@@ -291,6 +287,7 @@ subprocess.run(["bash", "-ec", "for n in 1 2 3; do echo $n >leak; sync .; done"]
 	unset IPFS_PATH
 	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	run_both
+	"$script" public
 	stores
 	stop
 	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"

@@ -49,7 +49,7 @@ run_advice() {
 
 @test "without fuse.merge, health/problems also has the command that turns it on" {
 	pinfs_stop "$M"
-	config_set "$(cfg)" 'del(.fuse.merge)'
+	config_set "$(cfg)" '.fuse.merge = false'
 	pinfs_start "$M" "$(cfg)"
 	two_versions site
 	run_advice 's/.*and restart its peer: \(.*\); to keep one.*/\1/p'

@@ -219,7 +219,8 @@ static void our_sections_have_defaults_where_the_file_has_none(void **state)
 	assert_int_equal(c->fs.max_unpins, 0);
 	assert_int_equal(c->fs.backups_rotate, 6);
 	assert_int_equal(c->fs.commit_deadline_ms, 30000);
-	assert_false(c->fs.merge);
+	assert_true(c->fs.merge);
+	assert_true(c->fs.owner_only);
 	config_free(c);
 }
 

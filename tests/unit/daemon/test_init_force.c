@@ -73,17 +73,6 @@ static bool is_owner_only_after(const char *folder, bool force, enum config_swit
 	return is_on;
 }
 
-static bool has_owner_only(const char *folder)
-{
-	struct config *config;
-	bool has_value;
-
-	assert_int_equal(config_load(folder, &config, NULL), 0);
-	has_value = config->has_owner_only;
-	config_free(config);
-	return has_value;
-}
-
 static void force_keeps_owner_only_unless_an_option_changes_it(void **state)
 {
 	assert_true(is_owner_only_after(*state, false, CONFIG_UNCHANGED));
@@ -92,11 +81,7 @@ static void force_keeps_owner_only_unless_an_option_changes_it(void **state)
 	assert_false(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
 	assert_true(is_owner_only_after(*state, true, CONFIG_ON));
 	folder_put(*state, CONFIG_FILE, "{\"cluster\": {}, \"consensus\": {\"crdt\": {}}}");
-	assert_false(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
-	assert_false(has_owner_only(*state));
-	assert_false(is_owner_only_after(*state, true, CONFIG_OFF));
-	assert_false(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
-	assert_true(has_owner_only(*state));
+	assert_true(is_owner_only_after(*state, true, CONFIG_UNCHANGED));
 }
 
 static void force_replaces_the_configuration_and_keeps_the_old_one(void **state)
