@@ -9,8 +9,9 @@
 /*
  * Prints which Kubo the peer in @folder is to use. The lines of the answer are:
  * 1. "up" if Kubo answers, or "down"; "new" if a start would create the configuration (@is_new), or
- *    "kept"; the configured address; and @invitation_words, unless that is 0. The scripts of
- * earlier releases read only this line.
+ *    "kept"; the configured address; and @invitation_words, unless that is 0. The first two
+ *    words keep the others at the places where the script of 0.5.0, which runs on during an
+ *    upgrade, reads them.
  * 2. "use", "start" or "wait", the address at which the peer is to look for Kubo, and "own" if
  *    the script is to set KUBO_GUARD_VARIABLE (kubo_guard.h). "socket" in place of "own" also says
  *    that Kubo will get the socket (kubo_socket.h), and then needs no port.
