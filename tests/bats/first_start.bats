@@ -184,3 +184,26 @@ completed() {
 	[ "$(completed -o config = "$HOME/mou")" = "$HOME/mountpoint" ]
 	[ "$(completed "$HOME/mou")" = "$HOME/mountpoint" ]
 }
+
+@test "ps shows no invitation while ./run builds, and while it waits for the handshake" {
+	local source=$BATS_TEST_TMPDIR/source first=pinfs1aaaaaaaaaaaaaaaaaaaaaaaa second=bbbbbbbbbbbbbbbbbbbbbbbb form
+	source_folder "$source"
+	rm "$source/build-release/daemon/pinfs"
+	# Both stand-ins note the arguments of all other processes. pinfs overwrites its own.
+	cat >"$BATS_TEST_TMPDIR/bin/ninja" <<-'EOF'
+		#!/bin/sh
+		for process in /proc/[0-9]*; do
+			[ "$process" = /proc/$$ ] || cat "$process/cmdline"
+		done >>~/seen 2>/dev/null
+		printf '%s|' "$@" >~/arguments
+	EOF
+	cp "$BATS_TEST_TMPDIR/bin/ninja" "$source/build-release/daemon/pinfs"
+	for form in "--join $first" "--join=$first" "--on-demand --jo $first $second"; do
+		# shellcheck disable=SC2086 # several words
+		"$source/run" $form "$HOME/it's \$here" </dev/null 3>&-
+		[ "$(<~/arguments)" = "-f|${form// /|}|$HOME/it's \$here|" ]
+	done
+	grep -aqF "$source/run" ~/seen
+	grep -aqF "$source/packages/pinfs-kubo" ~/seen
+	fails grep -aF -e "$first" -e "$second" ~/seen
+}
