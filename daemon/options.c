@@ -109,7 +109,6 @@ static const struct option long_options[] = {
 	{ "http-rights", required_argument, NULL, OPT_HTTP_RIGHTS },
 	{ "owner-only", no_argument, NULL, OPT_OWNER_ONLY },
 	{ "no-owner-only", no_argument, NULL, OPT_NO_OWNER_ONLY },
-	{ "o", no_argument, NULL, OPT_ON_DEMAND }, /* Releases accept this abbreviation. */
 	{ "check", no_argument, NULL, OPT_COMMAND + COMMAND_CHECK },
 	{ "export", no_argument, NULL, OPT_COMMAND + COMMAND_EXPORT },
 	{ "version", no_argument, NULL, OPT_COMMAND + COMMAND_VERSION },

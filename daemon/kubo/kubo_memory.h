@@ -16,7 +16,7 @@
 /* This file has the struct kubo_memory. A user removes it to ask for another Kubo. */
 #define KUBO_MEMORY_FILE "kubo-id"
 /* This empty file says that service.json was created with KUBO_DEFAULT_ADDRESS, which nobody chose.
- * Earlier releases and ipfs-cluster-service do not write it. */
+ * A folder of ipfs-cluster-service, or of pinfs before 0.3.0, lacks it. */
 #define KUBO_DEFAULT_FILE "kubo-by-default"
 /* This file has a port that pinfs-kubo has chosen in place of the default one, and that was stored
  * in service.json. Only owner_only.h writes it. */

@@ -10,7 +10,7 @@
 /*
  * Returns when a process has ended, or a file has changed, appeared or disappeared. It may also
  * return without a reason. The @n @arguments are:
- * 1. "--version", which makes earlier releases end at once;
+ * 1. "--version", which is ignored; the script of 0.5.0 passes it, and runs on during an upgrade;
  * 2. the Unix time in seconds at which the script has last looked;
  * 3. process IDs, and the paths of files. A path contains a slash.
  */
