@@ -266,9 +266,7 @@ static int check_workers(struct runner *runner, const struct archive_request *rq
 	struct worker *worker = runner->worker;
 
 	list_each_entry (struct worker, stuck, &runner->set_aside, link)
-		if (is_same_archive(stuck, rq) ||
-		    !(stuck->is_daily || stuck->peer.job->command == ARCHIVE_DAILY ||
-		      rq->is_daily || rq->command == ARCHIVE_DAILY))
+		if (is_same_archive(stuck, rq))
 			return explain_hang(stuck, e);
 	if (!worker && !runner->next)
 		return 0;

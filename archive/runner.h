@@ -3,8 +3,7 @@
  * cancels a job that makes no progress, and a daily one when a user's request arrives.
  *
  * A cancelled worker whose disk does not answer is *set aside*. It ends when that call returns.
- * Until then, it blocks only the requests for its own archive. But as in release 0.3.0, a user's
- * save, restore, check, heal or prune blocks all further ones of these five.
+ * Until then, it blocks only the requests for its own archive.
  *
  * Invariants:
  * - At most one worker exists that is not cancelled, and none uses the peer after runner_drain has

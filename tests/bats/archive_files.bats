@@ -224,17 +224,17 @@ reported() {
 	reported '.interrupted and .last_complete'
 }
 
-@test "a command without progress times out, and the next one names the disk that hangs" {
+@test "a command without progress times out, and blocks only the commands for its own archive" {
 	timers archive_idle=500ms archive_cancel=100ms archive_ending=200ms
 	start
 	disk_hangs
 	refused "timed out" archive_do save "$hanging"
 	why_says "without progress"
 	reported .reason
-	refused busy archive_do save "$A"
+	refused busy archive_do save "$hanging"
 	why_says "does not answer"
+	archive_do save "$A"
 	disk_answers
-	wait_for 10 archive_is failed
 }
 
 @test "an offline peer only checks and prunes, a follower cannot restore, and a read-only mount runs nothing" {
