@@ -24,8 +24,8 @@
 #define END_MS 10000 /* a peer exits within 9 s */
 #define END_CHECK_US 50000
 
-/* The file in the data folder: the path, a NUL byte, and what was created. Versions that created
- * nothing wrote the path alone, and read only up to the NUL. */
+/* The file in the data folder: the path, a NUL byte, and what was created. A file of an early
+ * release has the path alone. */
 #define NOTE "mounted"
 #define NOTE_MAX (PATH_MAX + 100)
 
@@ -190,8 +190,7 @@ static void read_note(const char *data_folder, struct mountpoint *ret)
 	}
 	ret->path = (char *)text.data;
 	n = strlen(ret->path) + 1;
-	ret->closed = n >= text.len;
-	if (!ret->closed &&
+	if (n < text.len &&
 	    sscanf(ret->path + n, "%u %llu %lld", &ret->created, &ret->inode, &ret->born_ns) != 3)
 		ret->created = 0;
 }
@@ -270,24 +269,6 @@ void mountpoint_remove(const struct mountpoint *mountpoint)
 	remove_folders(mountpoint->path, mountpoint->created);
 }
 
-/* Restores the mode of an empty mount point that a former version has left without permissions.
- * That version created only the default one. */
-static void reopen(struct mountpoint *mountpoint)
-{
-	struct stat st;
-	char by_default[PATH_MAX];
-
-	if (fs_is_mounted(mountpoint->path) || stat(mountpoint->path, &st) < 0 ||
-	    !S_ISDIR(st.st_mode) || st.st_mode & 07777 ||
-	    (geteuid() != 0 && geteuid() != st.st_uid) || chmod(mountpoint->path, MODE) < 0)
-		return;
-	if (!path_is_empty(mountpoint->path))
-		chmod(mountpoint->path, 0);
-	else if (realpath(default_path().s, by_default) &&
-		 strcmp(mountpoint->path, by_default) == 0)
-		mountpoint->created = identify(mountpoint->path, mountpoint);
-}
-
 /* Removes what a killed process has left at another mount point. */
 static void leave(const struct mountpoint *mountpoint)
 {
@@ -344,8 +325,6 @@ int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, st
 
 	if (data_folder)
 		read_note(data_folder, &former);
-	if (former.path && former.closed)
-		reopen(&former);
 	if (former.path && is_folder && strcmp(former.path, mountpoint->path) == 0) {
 		mountpoint->created = former.created; /* by a process that was killed */
 		mountpoint->inode = former.inode;

@@ -32,11 +32,6 @@ struct mountpoint {
 	/* The argument @data_folder of mountpoint_create if that folder had no room for a spare,
 	 * and otherwise NULL. Only then does mountpoint_remove touch that disk, which may hang. */
 	const char *folder_without_spare;
-	/* Private to mountpoint.c, which also reads the file "mounted" into this struct. True if
-	 * that file has the format of older releases: only a path, without the three fields above.
-	 * Those releases could leave the mount point behind with mode 0. So if this flag is set and
-	 * the recorded folder is empty, mountpoint_create makes the folder accessible again. */
-	bool closed;
 };
 
 /* Sets ret->path to the mount point of the command line, or to ~/pinfs, and detaches any mount that

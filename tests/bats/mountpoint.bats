@@ -177,23 +177,6 @@ crash() {
 	chmod -R u+w "$H/copy"
 }
 
-@test "a mount point without permissions, as a former version left it, is usable again" {
-	local at
-	mkdir -m 0 "$H/pinfs" "$H/own"
-	for at in "$H/own" "$H/pinfs"; do
-		printf %s "$at" >"$C/lmdb/mounted" # its note
-		start "$at"
-		stop
-	done
-	[ "$(ls "$H")" = own ] # the default one was created by pinfs
-	[ "$(stat -c %a "$H/own")" = 755 ]
-	chmod 0 "$H/own"
-	printf %s "$H/own" >"$C/lmdb/mounted"
-	start
-	[ "$(stat -c %a "$H/own")" = 755 ]
-	stop
-}
-
 @test "the peer ends when its mount point is unmounted, also if a program still works in the mount" {
 	start
 	(cd "$H/pinfs/pins" && exec sleep 60 3>&-) &
