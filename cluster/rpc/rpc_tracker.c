@@ -3,7 +3,6 @@
  * Source: ipfs-cluster 1.1.6 pintracker/stateless.
  */
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,10 +11,8 @@
 #include "cluster/holders/choices.h"
 #include "cluster/holders/confirm.h"
 #include "cluster/holders/hole_match.h"
-#include "cluster/holders/no_copies.h"
 #include "cluster/holders/own_check.h"
 #include "cluster/holders/own_supply.h"
-#include "cluster/members/others.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/safety/complete.h"
@@ -32,23 +29,9 @@
 
 /* ---- Status ---- */
 
-static void note_release(void *arg, const struct member *member)
-{
-	*(bool *)arg = fnmatch(OWN_AGENT "0.[12].*", member->agent, 0) == 0;
-}
-
-/* Returns whether @peer is out of service, and runs a release that knows no choices. */
-static bool leaves_without_choices(const struct cluster *cluster, const struct peerid *peer)
-{
-	bool is_earlier = false;
-
-	if (cluster_standing(cluster, peer) == STANDING_OUT_OF_SERVICE)
-		cluster_find_member(cluster, peer, note_release, &is_earlier);
-	return is_earlier;
-}
-
-/* A peer that does not know the choice `no` would wait forever for this peer's copy before it
- * releases its own. But it does not wait for a holder that has given up (confirm.h). */
+/* The caller ignores the choices of a peer that it does not trust, such as a follower. It would
+ * wait forever for this peer's copy before it releases its own, but it does not wait for a holder
+ * that has given up (confirm.h). */
 static void give_up_if_declined(const struct rpc_status *st, struct rpc_pin_info *info)
 {
 	if (info->status != STATUS_REMOTE ||
@@ -95,10 +78,9 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, bool 
 
 static void answer_status(struct rpc_server *server, struct gorpc_call *call, const struct cid *cid)
 {
-	const bool is_for_handover = leaves_without_choices(server->cluster, gorpc_call_peer(call));
 	struct buf out = BUF_INIT(0);
 
-	rpc_answer(call, encode_status(server, cid, false, is_for_handover, &out), &out);
+	rpc_answer(call, encode_status(server, cid, false, false, &out), &out);
 }
 
 static bool take_cid(struct gorpc_call *call, const uint8_t *data, size_t n, struct cid *ret)

@@ -87,6 +87,39 @@ frees_photos() {
 	wait_for 30 has_copies 1 2/2 photos
 }
 
+# is_allocated_to_all CID: pins the content as "report" in one to three copies, and says whether three hosts get it.
+is_allocated_to_all() {
+	echo '{"name":"report","replication_factor_min":1,"replication_factor_max":3}' >"$(mnt 1)/pins/$1.json"
+	jq -e '.allocations | length == 3' "$(mnt 1)/pins/$1.json" || ! rm "$(mnt 1)/pins/$1.json"
+}
+
+# bats test_tags=extended
+@test "a machine gives its copy away without waiting for a follower with no" {
+	local n cid trust
+	[ -e "$BATS_FILE_TMPDIR/kubo3" ] || kubo_hosts 3
+	for n in 1 2 3; do
+		ours_init "$n" "$connect_soon"
+	done
+	trust=".consensus.crdt.trusted_peers = [\"$(peer_id 1)\", \"$(peer_id 2)\"]"
+	config_set "$(cfg 3)" '.cluster.follower_mode = true'
+	peers_know 2 1
+	peers_know 3 1 2
+	for n in 1 2 3; do
+		config_set "$(cfg "$n")" "$trust"
+		ours_start "$n"
+	done
+	choose 3 no report
+	cid=$(echo report | ipfs_on 1 add -Q --pin=false)
+	wait_for 60 is_allocated_to_all "$cid"
+	for n in 1 2; do
+		wait_for 60 status_is "$cid" pinned "$(mnt "$n")"
+	done
+	wait_for 20 status_is "$cid" remote "$(mnt 3)"
+	choose 1 no report
+	wait_for 30 jq -e ".allocations | length == 2 and index(\"$(peer_id 3)\")" "$(mnt 1)/pins/$cid.json"
+	wait_for 30 fails ipfs_on 1 pin ls --type=recursive "$cid"
+}
+
 @test "an offline machine says that a folder needs a machine that keeps it" {
 	local waits='the changes wait here for a machine that keeps the folder'
 	start_both "$PINFS"
