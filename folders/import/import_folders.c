@@ -4,9 +4,9 @@
  * compared with the pinset, and the versions that it would remove are added to it
  * (retention_import). The pinset and the data folder alone decide, so nothing waits for Kubo.
  *
- * The first release with files/ wrote no version metadata to its pins. Such a pin counts as a
- * folder if its name has earlier versions, or if this peer's audit log shows that files/ has stored
- * it.
+ * The folders that release 8444df97 has stored have no version metadata until their next edit. Such
+ * a pin counts as a folder if its name has earlier versions, or if this peer's audit log shows that
+ * files/ has stored it.
  */
 #include "folders/import/import_folders.h"
 

@@ -160,6 +160,17 @@ pin_names() {
 	done
 }
 
+@test "an import keeps a folder that an earlier version has stored without metadata" {
+	unpack_files
+	pinfs_start "$M" "$peer"
+	stores_converted
+	jq -c 'select(.name != "photos")' "$M/state/export" >"$BATS_TEST_TMPDIR/dump"
+	cp "$BATS_TEST_TMPDIR/dump" "$M/state/import"
+	wait_for 20 test ! -e "$M/files/photos"
+	jq -se 'any(.name == "photos" and .metadata.replaced)' "$M/state/export"
+	cat "$M"/files/photos~versions/*/p.jpg >/dev/null
+}
+
 @test "unstored changes of an earlier version that cannot be converted stay, and health/problems names them" {
 	[ "$(id -u)" -ne 0 ] || skip "root can read any file"
 	unpack_files
