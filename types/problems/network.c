@@ -14,8 +14,8 @@
 	"peers/self to peers/add here"
 #define SET_RELAY                                                                                  \
 	"; or ",                                                                                   \
-	    "set fuse.relay to true in service.json on {without_relay}, and restart pinfs there "  \
-	    "(it must be later than 0.2.0), so that the existing connections carry this one",      \
+	    "set fuse.relay to true in service.json on {without_relay}, and restart pinfs there, " \
+	    "so that the existing connections carry this one",                                     \
 	    .when = "without_relay"
 
 /* clang-format off */
