@@ -277,8 +277,8 @@ static bool has_own_changes(const struct map *map, const char *name, const struc
 	       (name_state_is_unstored(state) && entry_find(map, OVERLAY_ROOT, name));
 }
 
-/* Chooses the top-level name for a local copy. If the old release has run while the redo log had
- * changes of @name, both are kept, and the copy is called "converted-N-NAME". */
+/* Chooses the top-level name for a local copy. If the redo log has changes of @name too, both are
+ * kept, and the copy is called "converted-N-NAME". */
 static int choose_name(struct content *content, const char *name, char ret[NAME_MAX + 1])
 {
 	struct name_state state;

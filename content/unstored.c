@@ -60,7 +60,7 @@ static int stop_at_draft(void *arg, const struct change *change, const struct in
 }
 
 /* Returns whether this peer is a follower whose log has changes that it would have to pin. Such
- * changes date from before the peer became a follower, or from a release that accepted them. */
+ * changes date from before the peer became a follower, or were written before release 0.2.0. */
 static bool is_stuck_follower(struct content *content)
 {
 	if (!content->cluster.is_follower)

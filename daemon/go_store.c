@@ -18,7 +18,7 @@
 #define LOG_AREA "store"
 #include "util/log.h"
 
-#define STAMP_MAX 32 /* also the limit of former versions, which read only the time */
+#define STAMP_MAX 32 /* the limit of the stored format */
 #define HISTORY_MAX 12
 
 /* ---- the stamp ---- */

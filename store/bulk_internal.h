@@ -19,7 +19,7 @@
 #define BULK_ABORT_EVERY 1024       /* keys between two checks of the abort flag */
 
 /* The keys of TABLE_GONE ascend in steps of 2 from BULK_GONE_FIRST, and an odd key marks a CID that
- * was never pinned. The smaller keys that older releases have left mark nothing. */
+ * was never pinned. The smaller keys in stores of older releases mark nothing. */
 #define BULK_GONE_FIRST (1ull << 62)
 
 /* The header of a CID in bulk_plan.gone. */

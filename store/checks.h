@@ -1,7 +1,7 @@
 /*
  * Records when this peer has hashed its copies, which copies are in doubt, and how far the scrub
  * has come. A record belongs to a CID, not to a pin, so it survives changes of the pin, imports and
- * resets, as Kubo's pin does. The records are not replicated, and earlier releases ignore them.
+ * resets, as Kubo's pin does. The records are not replicated.
  *
  * Any thread may read; only the writer thread writes.
  */
@@ -59,7 +59,7 @@ struct check_time {
 
 /* What the serial of a pin says about a copy without a record. */
 struct check_limits {
-	/* Pins with lower serials are from a release that wrote no records. */
+	/* Pins with lower serials were stored before release 0.2.0, and have no records. */
 	uint64_t unrecorded_below;
 	/* Pins with lower serials existed at a crash, which may have interrupted their fetch. */
 	uint64_t interrupted_below;

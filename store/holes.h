@@ -19,7 +19,7 @@
  *
  * Like a check record (checks.h), a row belongs to a CID, survives imports and resets, and ends
  * with the unpin. So after a reset, there can be rows of CIDs that this peer no longer keeps. The
- * rows are not replicated, and earlier releases ignore them.
+ * rows are not replicated.
  *
  * Any thread may read; only the writer thread writes. The layout is in docs/dev/formats.md.
  */

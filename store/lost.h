@@ -1,7 +1,7 @@
 /*
  * A pin is lost if its row was damaged, and no file of this peer had its value. The row then stays
  * as an unreadable one, whose value is a struct lost_value. So listings and dumps omit the pin, no
- * unpin is queued, and the next change of the CID replaces the row, also in an earlier release.
+ * unpin is queued, and the next change of the CID replaces the row.
  *
  * Any thread may read; only the writer thread writes.
  */

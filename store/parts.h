@@ -8,8 +8,8 @@
  *
  * Invariant: a guard enters the unpin queue when its last part ends.
  *
- * The rows are not replicated, and survive imports and resets. Earlier releases ignore them, and
- * leave the guards pinned. Any thread may read; only the writer thread writes.
+ * The rows are not replicated, and survive imports and resets. Any thread may read; only the writer
+ * thread writes.
  */
 #pragma once
 

@@ -1,7 +1,8 @@
 /*
  * Checks and repairs the pinset of a running peer. The writer thread does this work between its
- * batches. A check runs at the start and on request, and also gives checksums to the rows of
- * earlier releases. A repair follows as soon as a check or any reader has found damage.
+ * batches. A check runs at the start and on request, and also gives checksums to the rows that
+ * releases before 0.3.0 have written. A repair follows as soon as a check or any reader has found
+ * damage.
  *
  * Any thread may call the functions, unless stated otherwise. struct store owns the state.
  */

@@ -183,7 +183,8 @@ static int assemble(const struct store_options *opt, const char *from, bool with
 						       .map_size = opt->map_size,
 						       .max_readers = 1 },
 			      &never);
-	/* Earlier releases have copied unfinished imports, and single pins can be repaired. */
+	/* A copy that an earlier release has made can have an unfinished import, and single pins
+	 * can be repaired. */
 	return r == -EINPROGRESS || r == -EUCLEAN ? 0 : r;
 }
 

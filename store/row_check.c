@@ -80,7 +80,7 @@ int row_check_value(const struct store_txn *txn, const struct pin_row_head *head
 	struct pin pin;
 	int r;
 
-	/* An earlier release may have refused a value that this one can read. */
+	/* The release that wrote the row may have refused a value that this one can read. */
 	if (head->flags & PIN_ROW_UNREADABLE && head->line_len == 0)
 		return 1;
 	pin_init(&pin);
@@ -175,8 +175,7 @@ int row_check_unsealed(const struct store_txn *txn, const struct stored_row *row
 
 	if (txn->store->read_only) /* No check will follow in such a store. */
 		depth = ROW_THOROUGHLY;
-	/* Right after an upgrade, no row has checksums, and decoding all would slow readers down.
-	 */
+	/* In an old store, no row has checksums, and decoding all would slow readers down. */
 	if (r == 1 &&
 	    (depth == ROW_THOROUGHLY || row->sum.size != 0 || row->head.flags & PIN_ROW_UNREADABLE))
 		r = fits_value(txn, row, depth);

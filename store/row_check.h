@@ -2,8 +2,9 @@
  * Decides whether one row of the pinset is damaged. This header is private to store/ and the tests.
  *
  * A row is *sealed* if its head has the stored checksum (sums.h), and the checksum of its body then
- * decides. An earlier release stores no checksums, and changes the head whenever it changes a row.
- * So any other row is damaged only if it contradicts itself or the other tables.
+ * decides. A row that a release before 0.3.0 has written has no checksums, or a head that differs
+ * from the sealed one. So any other row is damaged only if it contradicts itself or the other
+ * tables.
  *
  * The module has no state, so any thread may call it.
  */

@@ -6,7 +6,7 @@
  *
  * Both can be slower than real time, but not faster. They are saved at an orderly stop, with each
  * change of a record, and from time to time while something waits for them. A crash sets them back
- * to the last save. They survive imports and store_clean, and stand still under earlier releases.
+ * to the last save. They survive imports and store_clean.
  *
  * Any thread may call the functions that take no write transaction.
  */

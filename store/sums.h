@@ -1,7 +1,7 @@
 /*
  * The checksums of the rows of the pinset. A row has no room for one, so they are in TABLE_DUE,
- * under a kind that earlier releases do not read. "Checksums of pins" in docs/dev/formats.md has
- * the bytes. This header is private to store/ and the tests.
+ * under a kind of their own. "Checksums of pins" in docs/dev/formats.md has the bytes. This header
+ * is private to store/ and the tests.
  *
  * Any thread may read; only the writer thread writes.
  */

@@ -78,12 +78,12 @@ static int unpin_write(struct store_txn *txn, uint64_t sequence, const struct un
 }
 
 /* ---- the index: sort key of a CID -> sequence ----
- * Older releases change the list without updating the index. Each index entry is therefore checked
- * against its row, and a start rebuilds an incomplete index. If nothing could be written at the
- * start, there is no index, and a CID can have several rows.
+ * In a store that pinfs 0.1.0 has written to, the index can be outdated. Each index entry is
+ * therefore checked against its row, and a start rebuilds an incomplete index. If nothing could be
+ * written at the start, there is no index, and a CID can have several rows.
  *
- * A byte after the sequence marks a CID that was never pinned. The rows have no room for a flag
- * that older releases would accept. Without the mark, a CID counts as pinned, which is safe. */
+ * A byte after the sequence marks a CID that was never pinned. The stored rows have no room for a
+ * flag. Without the mark, a CID counts as pinned, which is safe. */
 
 #define NEVER_PINNED_BYTES (sizeof(uint64_t) + 1)
 
@@ -319,8 +319,8 @@ static int last_row(const struct store_txn *txn, struct unpin_row *ret)
 	return r;
 }
 
-/* An older release appends rows only at the end: if it added any row that still exists, the last
- * row is one of them. */
+/* pinfs 0.1.0, which had no index, appended rows only at the end: if it added any row that still
+ * exists, the last row is one of them. */
 static bool is_indexed(const struct store_txn *txn)
 {
 	struct unpin_row last = { 0 };

@@ -161,8 +161,8 @@ static int set_expire_in(struct pin_options *options, const char *text, size_t n
 
 #define FACTORS (PIN_KEY_REPLICATION_MIN | PIN_KEY_REPLICATION_MAX)
 
-/* Option names besides the field names. They come from URL queries, older releases and other
- * programs. */
+/* Option names besides the field names. They come from URL queries, older releases of ipfs-cluster,
+ * and other programs. */
 static const struct pin_option others[] = {
 	{ "replication_min", PIN_KEY_REPLICATION_MIN, PIN_OPTION_OTHER },
 	{ "replication_max", PIN_KEY_REPLICATION_MAX, PIN_OPTION_OTHER },

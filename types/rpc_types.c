@@ -37,7 +37,7 @@ static const struct mp_field id_fields[] = {
 };
 const struct mp_field rpc_id_type = STRUCT_TYPE("peer ID record", id_fields, struct rpc_id);
 
-/* The reference and earlier releases skip the key "pinfs", which has these fields. */
+/* Go peers skip the key "pinfs", which has these fields. */
 static const struct mp_field copy_fields[] = {
 	MP_VALUE("c", struct rpc_copy, checked_s, MP_INT),
 	MP_VALUE("s", struct rpc_copy, step, MP_UINT32),

@@ -1,7 +1,8 @@
 /*
  * The one reader of the error texts of statuses. The store and the messages between peers have only
- * a text for an error, and earlier releases and Go peers write such texts too. So the words that
- * this header defines are a format. No other code may look into a sentence that pinfs has written.
+ * a text for an error, and Go peers write such texts too. Stored texts can be from any release. So
+ * the words that this header defines are a format. No other code may look into a sentence that
+ * pinfs has written.
  *
  * The functions are pure, and accept any bytes.
  */

@@ -202,8 +202,8 @@ int archive_await_changes(const struct archive_peer *peer, struct buf *names, st
 
 /* ---- copies ---- */
 
-/* After a reset or a downgrade, the store can list holes of a copy that is whole, or that this peer
- * no longer keeps. */
+/* After a reset, or if release 0.2.0 has written to it, the store can list holes of a copy that is
+ * whole, or that this peer no longer keeps. */
 bool archive_list_holes(struct cluster *cluster, const struct store_txn *txn, const struct cid *cid,
 			struct hole_list *ret)
 {

@@ -47,7 +47,7 @@ struct availability_summary *summary_find(const struct buf *summaries, const str
 }
 
 /* Reads the holes, the pin and the author of pass->copy. Returns false if the copy is whole or no
- * longer kept, as after a reset or a downgrade. */
+ * longer kept, as after a reset, or in a store that release 0.2.0 has written to. */
 static bool open_copy(struct pass *pass)
 {
 	const struct cid *cid = &pass->copy.cid;

@@ -1,7 +1,7 @@
 /*
  * Lists the holes of this peer's copies (store/holes.h) and of its remote damage, for
- * status/damaged. For a damaged pin without a partial copy, as after an upgrade, the stored error
- * text names the first bad block.
+ * status/damaged. For a damaged pin without a partial copy, as in a store of release 0.2.0, the
+ * stored error text names the first bad block.
  *
  * The module has no state. Any thread may call it.
  */

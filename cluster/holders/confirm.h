@@ -4,8 +4,8 @@
  * decide, for example, whether another copy may be unpinned.
  *
  * Before a copy is given up, the holders must also hash theirs (confirm.since_ns). They are then
- * asked with PinTracker.Check, and count only when that check has ended. Go peers and earlier
- * releases lack the method, so their answer to PinTracker.Status counts.
+ * asked with PinTracker.Check, and count only when that check has ended. Go peers lack the method,
+ * so their answer to PinTracker.Status counts.
  *
  * A partial copy can stand in for a whole one if it lacks nothing that this peer has
  * (hole_match.h).

@@ -143,7 +143,7 @@ void members_ask_first(struct members *members, struct entry *entry)
 }
 
 /* Returns whether the last ID document of @entry reports no fault, and the peer's pings would tell
- * if its Kubo failed. Pings of Go peers and of early releases would not. */
+ * if its Kubo failed. Pings of Go peers would not. */
 static bool is_healthy(const struct entry *entry)
 {
 	return entry->alive && entry->has_kubo && entry->pings_kubo_up && !entry->error[0];

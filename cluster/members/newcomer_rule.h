@@ -17,8 +17,7 @@
 
 /* Whether a peer belongs to a cluster, according to its pings. */
 enum claim_stage {
-	/* The peer sends no claim. This applies to ipfs-cluster-service and to earlier releases of
-	 * pinfs. */
+	/* The peer sends no claim. This applies to ipfs-cluster-service. */
 	CLAIM_SILENT,
 	CLAIM_ALONE,   /* The peer has never met another member. */
 	CLAIM_JOINING, /* The peer is joining a cluster. */

@@ -33,9 +33,8 @@
 
 #define EXPIRY_AT_ONCE 256 /* pins per operation */
 #define EXPIRY_LOOK 4096   /* expired pins that are checked per tick */
-/* Replaced versions of files/ expire in groups (retention.h). Members with an earlier release or a
- * slow clock would take a large group for a mass removal, and their dumps would displace those in
- * backups/. */
+/* Replaced versions of files/ expire in groups (retention.h). Members with a slow clock would take
+ * a large group for a mass removal, and their dumps would displace those in backups/. */
 #define VERSIONS_PER_TICK 16
 #define HEARD_GAP_S 60 /* a longer jump in cluster time means that this peer was offline */
 /* Time to receive what the others have changed meanwhile. Go peers announce it each minute. */

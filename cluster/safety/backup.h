@@ -75,8 +75,7 @@ bool backups_have(struct backups *backups, int fd, uint64_t from);
 int backups_open_file(struct backups *backups, uint64_t serial);
 
 /* Returns the number of pins in a dump, which pinfs stores in an extended attribute of the file.
- * Returns -ENODATA if the attribute is missing, for example because the file was copied or an old
- * version of pinfs made it. */
+ * Returns -ENODATA if the attribute is missing, for example because the file was copied. */
 int64_t backups_pins(struct backups *backups, uint64_t serial);
 
 /* Returns the Unix time when a dump was last added or removed, or 0 if it is unknown. */

@@ -22,7 +22,7 @@ static void add(struct dismissals *dismissals, struct dismissal dismissal)
 
 /* ---- the file ---- */
 
-/* A kind that only another release knows is no damage. */
+/* The file may have been written by any release, so an unknown kind is no damage. */
 static bool is_dismissal(json_t *entry)
 {
 	return json_is_string(json_object_get(entry, "kind")) &&

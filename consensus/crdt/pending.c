@@ -14,7 +14,7 @@
 struct pending_head {
 	uint16_t cid_len;
 	uint8_t unpin;
-	uint8_t seen; /* 1: a removal lists its blocks; 0 (older releases): it removes all */
+	uint8_t seen; /* 1: a removal lists its blocks; 0 (old stores): it removes all */
 };
 
 static int record(struct store_txn *txn, const struct consensus_change *change,

@@ -192,7 +192,7 @@ static int prepare_load(struct sending *sending, struct err *e)
 		if (r != 1 || sending->offset == sending->spool->entries.len)
 			return r;
 		r = add_parts(sending, e);
-		/* A leader of an older version accepts other changes at any time: with a new
+		/* A change that is in the log is applied even while a load is open. So with a new
 		 * pinset, decide again, which can add parts. */
 		if (r == 0 && !sending->lost && !sending->how->replace)
 			return 1;

@@ -23,7 +23,7 @@ enum {
 	INODE_PARTIAL,
 	INODE_BASE, /* four fields each, in the order of struct base */
 	INODE_BUILT = INODE_BASE + 4,
-	/* Earlier releases accept no further flaw, so this flag refines DRAFT_DAMAGED. */
+	/* This flag refines DRAFT_DAMAGED. Stored logs have it here, and not as a flaw. */
 	INODE_BASELESS = INODE_BUILT + 4,
 	INODE_FIELDS,
 };

@@ -3,7 +3,7 @@
  * first of these remedies that applies is taken, and the version is built again:
  *
  *   1. The changes move onto a safe version that covers their base (carry.h). That loses
- *      nothing, so it needs no answer of the members, which earlier releases cannot give.
+ *      nothing, so it needs no answer of the members, which Go peers cannot give.
  *   2. If the block belongs to a file, that becomes an unfinished draft. If it belongs to a
  *      subfolder, the changes in it become a conflict copy. The block must be lost, or a holder of
  *      the base must have answered. If a held base lacks only a shard of a folder, even of the top

@@ -230,7 +230,7 @@ static int place_sides(struct merge *merge, struct unit_merge *unit_merge, struc
 			r = let_folders_win(merge, unit_merge, &sides[side]);
 	if (r < 0)
 		return r;
-	/* Of equal units, every release keeps the later one. Otherwise two merges of the same heads
+	/* Of equal units, every peer keeps the later one. Otherwise two merges of the same heads
 	 * would each have replaced the unit of the other one, and their merge would lose both. */
 	winner = stamp_compare(unit_born(&sides[0]), unit_born(&sides[1])) < 0;
 	r = is_empty(&sides[1 - winner]) ? 1

@@ -182,7 +182,7 @@ static int classify_unit(struct level *level)
 }
 
 /* A trace gets the entry_stamps.born of its database, like a change of time. So no merge takes it
- * for a write, not even that of a release without this rule. */
+ * for a write. */
 static int stamp_unit(struct level *level, struct entry_name stem)
 {
 	const struct stamping *stamping = level->pass->stamping;

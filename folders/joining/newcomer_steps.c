@@ -408,7 +408,7 @@ static bool has_history(const struct cluster *cluster)
 }
 
 /* Returns whether this peer has evidently had other members, although its saved state does not say
- * so. Earlier releases saved no state. */
+ * so. A data folder of an early release has no saved state. */
 static bool had_members(struct cluster *cluster, bool has_state)
 {
 	if (cluster->opt.took_over || seen_had_member(cluster) || cluster_store_missing(cluster))
@@ -444,7 +444,7 @@ static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 
 	if (is_same)
 		*steps->claim = saved;
-	else if (doc || !has_history(cluster)) /* Otherwise an earlier release had the secret. */
+	else if (doc || !has_history(cluster)) /* Otherwise the folder predates claims. */
 		steps->claim->since_s = clock_now_s();
 	steps->claim->has_address = cluster_known_others(cluster) > 0;
 	if (is_same && event != NEWCOMER_STARTS_AS_MEMBER && saved.stage != CLAIM_ALONE)

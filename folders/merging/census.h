@@ -27,8 +27,8 @@ struct census_pin {
 	int64_t untimed;
 	/* The pin was made by writing to files/, or an import has given it a version vector. */
 	bool is_version;
-	/* The pin has the option pin_update. ipfs-cluster-service and earlier releases of pinfs set
-	 * it on a pin that is a new version of another one. */
+	/* The pin has the option pin_update. ipfs-cluster-service sets it on a pin that is a new
+	 * version of another one. The versions that release 8444df97 has stored have it too. */
 	bool is_update;
 	/* files/ must list this pin as NAME~CID, never as NAME. Normally, the newest of several
 	 * pins with one name is listed as NAME. If a user removes that pin, NAME would reappear

@@ -304,7 +304,7 @@ static int plan_salvage(struct family *family, const struct partial_copy *copy, 
 		goto out;
 	version_info_read(&pin, &info);
 	family->head.stored = info.stored;
-	/* After a downgrade, a whole copy can still have a list of holes. */
+	/* If release 0.2.0 has written to the store, a whole copy can have a list of holes. */
 	if (version_is_earlier(&info) || info.suffixed || pin.name.n == 0 ||
 	    pin.name.n > VERSION_VECTOR_NAME_MAX || status_is_pinned(txn, &copy->cid))
 		goto out;

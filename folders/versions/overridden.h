@@ -12,8 +12,8 @@
  *
  * A rewind gives an old pin a new version vector, while a merge or an edit on another machine can
  * supersede that pin with its old vector. A supersession ends only the version that it has seen, so
- * the pin is to get the value with the later vector. That repetition has no new mark. Otherwise
- * the release 0.3.0 would take it for a passing, and repeat the supersession.
+ * the pin is to get the value with the later vector. That repetition has no new mark. Peers of
+ * 0.5.0 write none either, and all peers must agree on which values are passings.
  *
  * Private to folders/. The module has no state, and any thread may call it.
  */

@@ -26,7 +26,7 @@ struct record_scan {
 	size_t n_closed;
 	struct buf ending;    /* further keys of records that are to end */
 	struct buf opening;   /* the serials of the pins that lack a record, as uint64_t */
-	bool closes_outdated; /* An earlier release has left an open record outdated. */
+	bool closes_outdated; /* A build before 0.2.0 has left an open record outdated. */
 	struct vanished vanished;
 };
 

@@ -13,8 +13,7 @@
 #include "net/gossip/gossip.h"
 #include "net/host/host.h"
 
-/* The only protocol version that is offered. ipfs-cluster-service and every release of pinfs
- * support it. */
+/* The only protocol version that is offered. ipfs-cluster-service supports it. */
 #define PUBSUB_PROTOCOL "/meshsub/1.1.0"
 /* Maximum bytes queued for one peer. Further frames are dropped, as ipfs-cluster-service does. */
 #define PUBSUB_QUEUE_MAX (1u << 20)
@@ -57,8 +56,8 @@ void pubsub_leave(struct pubsub *pubsub, const char *topic);
 void pubsub_forget_messages(struct pubsub *pubsub, const char *topic);
 
 /* Makes each connected peer that runs pinfs repeat its greetings (gossip_topic.greet). Gossipsub
- * has no request for that, but every release greets a peer whose stream is new. So this function
- * replaces the outgoing streams, and the frames that are still queued on them are lost. */
+ * has no request for that, but pinfs greets a peer whose stream is new. So this function replaces
+ * the outgoing streams, and the frames that are still queued on them are lost. */
 void pubsub_request_greetings(struct pubsub *pubsub);
 
 /* Publishes a message on @topic. Sets *ret_reached to the number of peers for which the message was

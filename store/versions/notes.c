@@ -1,4 +1,4 @@
-/* The notes are rows of the table meta, which all releases have, and which a full disk therefore
+/* The notes are rows of the table meta, which every store has, and which a full disk therefore
  * never lacks. The layout is in docs/dev/formats.md, "Store". */
 #include "store/versions/notes.h"
 
@@ -74,7 +74,7 @@ static int index_put(struct store_txn *txn, const uint8_t note_key[NOTE_KEY_BYTE
 	return r == MDB_KEYEXIST ? 0 : lmdb_errno(r);
 }
 
-/* The time @borrowed is stored in the index, because earlier releases refuse a longer note. */
+/* The time @borrowed is stored in the index, because stored notes have no room for it. */
 static int put_borrowed(struct store_txn *txn, const struct note *note, int64_t borrowed)
 {
 	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
@@ -303,8 +303,8 @@ void notes_index(struct store *store)
 	store->has_note_index = store_write_end(txn, r == -ENOENT ? 0 : r) == 0;
 }
 
-/* Each candidate is checked, since an earlier release deletes notes without their entries in the
- * index. Without the index, all notes are candidates. */
+/* Each candidate is checked, since a store that an earlier release has written to can have entries
+ * of deleted notes in the index. Without the index, all notes are candidates. */
 int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret)
 {
 	const bool has_index = txn->store->has_note_index;

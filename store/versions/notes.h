@@ -113,6 +113,6 @@ int notes_put_last_version(struct store_txn *txn, const struct pin *pin);
 /* Deletes all notes. Returns 0 or -errno. */
 int notes_clear(struct store_txn *txn);
 
-/* Adds the notes of earlier releases to the index by CID, at the start. After a failure, searches
- * by CID are only slower. */
+/* Adds the notes that earlier releases have stored to the index by CID, at the start. After a
+ * failure, searches by CID are only slower. */
 void notes_index(struct store *store);

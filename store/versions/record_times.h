@@ -1,7 +1,7 @@
 /*
  * When each record (records.h) has opened and closed in proven time (running_time.h). These times
- * have rows of their own, because release 0.2.0 reads and writes the rows of the records. A change
- * by that release counts as made at the next start of a later release.
+ * have rows of their own, because the stored rows of the records have no room for them. What
+ * release 0.2.0 has written to the records has no such times, and counts as done at the next start.
  *
  * Only store/ calls these functions. Any thread may read; only the writer thread writes. The
  * functions do not follow the pointers in a record, and return 0 or -errno.

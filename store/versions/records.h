@@ -13,8 +13,8 @@
  * unpin, and the end of the last record queues it again. So a record never causes an unpin that
  * would not have happened without it.
  *
- * Records survive imports and store_clean. Earlier releases ignore them. Any thread may read; only
- * the writer thread writes. The layout is in docs/dev/formats.md, "Store".
+ * Records survive imports and store_clean. Any thread may read; only the writer thread writes. The
+ * layout is in docs/dev/formats.md, "Store".
  */
 #pragma once
 
@@ -114,8 +114,8 @@ uint64_t records_count_postponed(const struct store_txn *txn, uint64_t max);
  * with a whole or usable copy that has none. Returns 0 or -errno. */
 int records_open(struct store_txn *txn, uint64_t serial);
 
-/* Closes the open records that are outdated. Call it after the pinset was replaced, or after an
- * earlier release has used the store. Returns 0 or -errno. */
+/* Closes the open records that are outdated. Call it after a bulk import has replaced the pinset,
+ * or if a scan has found such a record. Returns 0 or -errno. */
 int records_close_outdated(struct store_txn *txn);
 
 /* Records that the unpin of @cid is postponed. Returns 0, or -ENOENT if the CID has no record. */

@@ -48,8 +48,9 @@ bool partial_hides_blocks(struct tracker *tracker, const struct store_txn *txn,
 
 /* ---- one copy; any thread ---- */
 
-/* Reads the row of @cid like holes_get_copy, but only while the copy is in doubt. An earlier
- * release may have healed or unpinned it. Returns whether there is such a row. */
+/* Reads the row of @cid like holes_get_copy, but only while the copy is in doubt. In a store that
+ * release 0.2.0 has written to, the copy may be healed or unpinned. Returns whether there is such a
+ * row. */
 bool partial_read(const struct store_txn *txn, const struct cid *cid, struct partial_copy *ret);
 
 /* Returns the CID that Kubo pins for @copy: its root or its frame. */

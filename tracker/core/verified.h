@@ -6,7 +6,7 @@
  *   - A version of files/ counts only if it has a record that is not in doubt.
  *   - An ordinary pin also counts without a record, unless a crash may have interrupted its fetch,
  * or Kubo's disk has failed to write since the last scrub.
- *   - A copy from a release without records counts as it did there.
+ *   - A copy that was stored before release 0.2.0 counts without a record.
  *   - A copy that returns to the pinset needs a check since the start of the last scrub.
  *   - An attempt that may have changed Kubo and does not succeed puts the copy in doubt.
  *   - Damage puts all versions of a folder in doubt, since they share most blocks. Until they have

@@ -342,7 +342,8 @@ static void on_frame_checked(void *arg, int status, const struct err *e)
 		end_work(tracker, 0, NULL);
 }
 
-/* A row is obsolete if an earlier release has healed or unpinned its copy. */
+/* A row is obsolete if its copy is healed or unpinned, as in a store that release 0.2.0 has written
+ * to. */
 static bool is_obsolete(const struct store_txn *txn, const struct cid *cid)
 {
 	struct partial_copy copy;
@@ -350,7 +351,7 @@ static bool is_obsolete(const struct store_txn *txn, const struct cid *cid)
 	return !partial_read(txn, cid, &copy);
 }
 
-/* Release 0.2.0 takes a handover copy with a frame for gone, and deletes its check record. */
+/* In such a store, a handover copy with a frame can also lack its check record. */
 static int write_obsolete(struct store_txn *txn, struct store_batch *batch)
 {
 	const struct cid *cid = &tracker_of(batch)->partial_pins.copy.cid;

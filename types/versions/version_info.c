@@ -449,7 +449,7 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	}
 	if (keeps_name)
 		document->name = stored->name;
-	/* The first release does not write this key, without which the expiry must stay. */
+	/* The versions of release 8444df97 lack this key, without which the expiry must stay. */
 	if (stays_earlier && !pin_find_metadata(stored, KEY_END) &&
 	    document->expire_at == PIN_TIME_UNSET)
 		set_text(&editor, KEY_END, end_names[info.end]);

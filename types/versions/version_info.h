@@ -3,14 +3,14 @@
  * content creates a new pin, the next *version* of the name. This module reads and writes the
  * metadata keys of such pins.
  *
- * The keys begin with "pinfs.". The command `pin update` and older pinfs releases copy a pin's
- * metadata to a pin with another CID, for which the keys are then wrong. To detect such copies, the
- * key "pinfs.cid" holds the CID that the keys were written for. A pin *has its own keys* if this
- * key holds the pin's own CID. pinfs ignores the "pinfs." keys of other pins.
+ * The keys begin with "pinfs.". The command `pin update` copies a pin's metadata to a pin with
+ * another CID, for which the keys are then wrong. To detect such copies, the key "pinfs.cid" holds
+ * the CID that the keys were written for. A pin *has its own keys* if this key holds the pin's own
+ * CID. pinfs ignores the "pinfs." keys of other pins.
  *
  * An *earlier version* is one that was replaced or removed. Its pin remains in the pinset for a
- * *retention period*, and has the additional key "replaced". That key lacks the prefix "pinfs." for
- * compatibility: the first pinfs release with files/ already wrote it, as its only key.
+ * *retention period*, and has the additional key "replaced". That key lacks the prefix "pinfs.",
+ * because the versions that release 8444df97 has stored have it as their only key.
  *
  * Functions that change a pin allocate from its arena. Any thread may call these functions.
  * Source: "Versions of files/" in docs/dev/formats.md.

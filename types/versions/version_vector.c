@@ -9,8 +9,7 @@
 #include "types/name.h"
 #include "util/utf8.h"
 
-/* The ID of a founder has all of these bits. A mark in the ID, unlike a field of the vector, also
- * survives the edits and merges of the release 87ba3579. */
+/* The ID of a founder has all of these bits. Stored vectors have no other mark for a founder. */
 #define FOUNDER_BITS ((uint64_t)0x3f << 58)
 
 static uint64_t higher(uint64_t a, uint64_t b)

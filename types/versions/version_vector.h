@@ -133,8 +133,8 @@ bool version_vector_has_outrun(const struct version_vector *a, const struct vers
  * because a merge only combines edits that have their own stamps. The result is false if a vector
  * is empty.
  *
- * If both have the same last edit, @a must also list no fewer edits than @b. The release 87ba3579
- * knows only the listed edits, and all peers must keep the same one of two equivalent versions.
+ * If both have the same last edit, @a must also list no fewer edits than @b. Peers of 0.5.0 decide
+ * so, and all peers must keep the same one of two equivalent versions.
  */
 bool version_vector_covers(const struct version_vector *a, const struct version_vector *b);
 
@@ -199,7 +199,8 @@ int version_vector_see(struct version_vector *vector, struct stamp stamp, const 
  *
  * Some actors stay, even if they exceed a small @limit:
  * - The origin and the founders, so that the version is related to all versions that it includes.
- * - The actor with the earliest edit, because the release 87ba3579 has marked no founders.
+ * - The actor with the earliest edit, because the vectors that release 87ba3579 has stored mark no
+ *   founders.
  * - The actor with the latest stamp, so that the edit covers its base.
  */
 void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit);

@@ -2,8 +2,8 @@
  * Encodes and decodes a version vector as a protobuf message, and as the metadata of a pin.
  *
  * seen_actor.since and version_vector.floor are stored as *ages*: how far they are below the number
- * of the version. The release 87ba3579 skips these fields and writes none. A missing field is the
- * age 0, which is true of every version.
+ * of the version. The vectors that release 87ba3579 has stored lack these fields. A missing field
+ * is the age 0, which is true of every version.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -295,7 +295,8 @@ int folder_archive(const char *folder, const char *part, unsigned keep, struct e
 	return r < 0 ? err_sys(e, r, "%s", folder) : 0;
 }
 
-/* Earlier versions used the folder of ipfs-cluster-service, whose files must remain. */
+/* Release 0.1.0 has stored these parts in the folder of ipfs-cluster-service, whose files must
+ * remain. */
 static int delete_own_parts(const char *folder)
 {
 	static const char *const parts[] = { FOLDER_DISK, FOLDER_MEMBERS, FOLDER_PINSET };
