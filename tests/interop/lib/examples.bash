@@ -6,7 +6,9 @@
 #   keeps its variables and its working folder, and refuses variables that were never set.
 # - The lines after a command are its whole output, in which "..." stands for any text within a line. Two spaces
 #   also stand for a line end, because ls prints columns only to a terminal.
+# - The prompt "$ " is alice's. A command continues after a line that ends with a backslash.
 # - A block of the language "sh" has commands of alice without prompts, and one of "text" the output of the last command.
+#   A block of "json" has no commands, nor has a block without prompts in a manual page.
 # - A command is repeated until it has that output only if its comment says "few seconds".
 # - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run,
 #   and ./run --limit and ./run --init are ordinary commands.
@@ -15,6 +17,7 @@
 # - /mnt stands for $disks, in which alice can write to the folders usb and nas.
 
 declare -gA machine_of=([alice]=1 [bob]=2) account_of=([alice]=user [bob]=other)
+any_output='(any output)'
 
 # home WHO, terminal WHO: print the home folder of the user, and the file with the output of ./run.
 home() {
@@ -70,7 +73,7 @@ pattern_of() {
 # prints WHO COMMAND OUTPUT: whether the command succeeds with this output. Sets $printed.
 prints() {
 	printed=$(at "$1" "$2" 2>&1) || return
-	[[ $printed =~ ^$(pattern_of "$3")$ ]]
+	[[ $3 == "$any_output" || $printed =~ ^$(pattern_of "$3")$ ]]
 }
 
 # start WHO COMMAND OUTPUT: starts ./run, and waits for each line of the output, and for the mount.
@@ -112,6 +115,12 @@ stop() {
 	wait_for 30 gone "$pid"
 }
 
+# unmount WHO: ends a pinfs that an example has started in the background, and waits until the user has none.
+unmount() {
+	! mounted "$(home "$1")/pinfs" || fusermount3 -uz "$(home "$1")/pinfs"
+	wait_for 30 fails pgrep -x -u "${account_of[$1]}" pinfs
+}
+
 # type_command WHO COMMAND OUTPUT
 type_command() {
 	local status=0 kind=$2
@@ -138,29 +147,73 @@ type_command() {
 	esac
 }
 
-# page_open PAGE [HEADING]: reads the commands of the page, or those between that heading and the next one. The next two
-# functions run them in order.
+# section_of PAGE [HEADING]: prints the page, or the lines between that heading and the next one. Code blocks lose their
+# indentation, and the source of a manual page its doubled backslashes.
+section_of() {
+	awk -v wanted="${2:-}" '
+		/^ *```/ { inside = !inside; indentation = index($0, "`") - 1; $0 = $1 }
+		inside && !/^```/ { $0 = substr($0, indentation + 1) }
+		!inside && /^##?#? / { heading = substr($0, length($1) + 2) }
+		wanted == "" || heading == wanted' "$project/$1" |
+		if [[ $1 == *.scd ]]; then sed 's/\\\\/\\/g'; else cat; fi
+}
+
+# block_of PAGE HEADING N: prints the code block number N of that section, and fails if there is none.
+block_of() {
+	section_of "$1" "$2" | awk -v wanted="$3" '/^```/ { fences++; next } fences == 2 * wanted - 1' | grep .
+}
+
+# page_open PAGE [HEADING]: reads the commands of the page, or those of one section. type_until and type_rest run them
+# in order.
 page_open() {
-	local line inside='' begun='' language='' prompt='^(alice|bob|carol|dave)\$ (.*)'
+	local line inside='' begun='' language='' prompt='^(alice|bob|carol|dave)?\$ (.*)'
 	typists=() commands=() outputs=() next=0
 	while IFS= read -r line; do
 		line=${line//\/mnt\//${disks:-/mnt}/}
 		if [[ $line == '```'* ]]; then
 			inside=$((!inside)) begun='' language=${line:3}
-		elif [ "$inside" != 1 ] || [ -z "$line" ]; then
+		elif [ "$inside" != 1 ] || [ -z "$line" ] || [ "$language" = json ]; then
 			continue
+		elif [[ ${commands[*]: -1} == *\\ ]]; then
+			commands[-1]+=$'\n'$line
 		elif [ "$language" = sh ]; then
 			typists+=(alice) commands+=("$line") outputs+=('')
 		elif [[ $line =~ $prompt ]]; then
-			typists+=("${BASH_REMATCH[1]}") commands+=("${BASH_REMATCH[2]}") outputs+=('') begun=1
+			typists+=("${BASH_REMATCH[1]:-alice}") commands+=("${BASH_REMATCH[2]}") outputs+=('') begun=1
 		elif [ -n "$begun" ] || [ "$language" = text ]; then
 			outputs[-1]+=${outputs[-1]:+$'\n'}$line
-		else
+		elif [[ $1 != *.scd ]]; then
 			echo "$1 has an example without the prompt of alice or bob: $line"
 			return 1
 		fi
-	done < <(awk -v wanted="${2:-}" '/^###? / { heading = substr($0, length($1) + 2) } wanted == "" || heading == wanted' "$project/$1")
+	done < <(section_of "$@")
 	[ "${#commands[@]}" -gt 0 ]
+}
+
+# fill_in [PLACEHOLDER VALUE]...: replaces these texts in the commands and outputs that were read.
+fill_in() {
+	while [ $# -gt 0 ]; do
+		commands=("${commands[@]//"$1"/"$2"}") outputs=("${outputs[@]//"$1"/"$2"}")
+		shift 2
+	done
+}
+
+# section_open PAGE HEADING [PLACEHOLDER VALUE]...: like page_open and fill_in, for a page that leaves outputs out.
+# Where it shows none, the command may print anything.
+section_open() {
+	local i
+	stage "$1: $2"
+	page_open "$1" "$2"
+	for i in "${!outputs[@]}"; do
+		: "${outputs[i]:=$any_output}"
+	done
+	fill_in "${@:3}"
+}
+
+# type_section PAGE HEADING [PLACEHOLDER VALUE]...: opens such a section, and runs all its commands.
+type_section() {
+	section_open "$@"
+	type_rest
 }
 
 # type_until TEXT: runs the commands before the next one that contains the text. Fails if there is no such command.
