@@ -1,6 +1,7 @@
 #include "http/guard.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <jansson.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -84,6 +85,29 @@ bool http_guard_lists(const struct http_names *list, const char *text, size_t n)
 	return false;
 }
 
+/* Returns whether @pattern ends with a domain of at least two labels, as ".example.com" does. */
+static bool has_domain(const char *pattern)
+{
+	unsigned labels = 0;
+
+	for (const char *dot = strchr(pattern, '.'); dot; dot = strchr(dot + 1, '.'))
+		labels += isalnum((unsigned char)dot[1]) != 0;
+	return labels >= 2;
+}
+
+bool http_guard_names_site(const char *allowed)
+{
+	const char *star = strchr(allowed, '*'), *scheme_end = strstr(allowed, "://");
+
+	if (!star)
+		return strcasecmp(allowed, "null") != 0;
+	if (scheme_end && star < scheme_end) /* the wildcard stands for the scheme */
+		return true;
+	if (scheme_end && star > scheme_end && star[-1] == ':') /* or for the port */
+		return scheme_end[3] != '[' || star[-2] == ']';
+	return has_domain(star);
+}
+
 bool http_guard_origin(const struct http_config *cfg, const char *origin)
 {
 	size_t len = strlen(origin);
@@ -93,6 +117,8 @@ bool http_guard_origin(const struct http_config *cfg, const char *origin)
 		size_t before = star ? (size_t)(star - allowed) : 0;
 		size_t after = star ? strlen(star + 1) : 0;
 
+		if (cfg->credentials.n == 0 && !http_guard_names_site(allowed))
+			continue;
 		if (!star && strcasecmp(allowed, origin) == 0)
 			return true;
 		if (star && len >= before + after && strncasecmp(allowed, origin, before) == 0 &&
@@ -198,14 +224,12 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
 {
 	bool reads = strcmp(head->method, "GET") == 0 || strcmp(head->method, "HEAD") == 0;
 	bool own = is_own_page(head, reads);
-	bool all_read = !head->for_page && http_guard_lists(&cfg->cors_origins, "*", 1);
 
 	/* Without a password, a page could do whatever the owner may if its host name resolved to
 	 * this peer or its proxy (DNS rebinding). That is impossible over HTTPS, and browsers send
-	 * Sec-Fetch-Site only over HTTPS and to loopback. Reading needs no protection if all sites
-	 * are allowed to read. */
+	 * Sec-Fetch-Site only over HTTPS and to loopback. */
 	if (cfg->credentials.n == 0 && head->host && !head->fetch_site &&
-	    (own || (reads && is_page(head) && !all_read)) &&
+	    (own || (reads && is_page(head))) &&
 	    !(is_trusted(cfg, head, head->host) &&
 	      (!own || is_trusted(cfg, head, page_host(head)))))
 		return http_guard_claimable_host;
@@ -217,7 +241,7 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
 		: !head->fetch_site || !strstr(head->fetch_site, "-site"))
 		return NULL;
 	return "pages of other sites may not change anything here: see cors_allowed_origins and "
-	       "cors_allowed_methods";
+	       "cors_allowed_methods; the origin * counts only with a password";
 }
 
 bool http_guard_is_claimable(const struct http_config *cfg, const struct http_head *head)

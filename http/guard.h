@@ -77,8 +77,13 @@ extern const char http_guard_claimable_host[];
  * cluster secret. */
 bool http_guard_is_claimable(const struct http_config *cfg, const struct http_head *head);
 
+/* Returns whether the origin or pattern @allowed is limited to one host or domain. It is not if any
+ * site can get a matching origin: "*", a wildcard that no domain follows, and "null", the origin of
+ * sandboxed frames. */
+bool http_guard_names_site(const char *allowed);
+
 /* Returns whether @origin matches an entry of cors_allowed_origins. An entry may contain one
- * wildcard "*". */
+ * wildcard "*". If no password is configured, only entries that name a site count. */
 bool http_guard_origin(const struct http_config *cfg, const char *origin);
 
 /* Returns whether an entry of @list is "*", or equals the @n bytes at @text. Ignores case. */

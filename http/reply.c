@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "http/guard.h"
 #include "http/headers.h"
@@ -21,9 +22,9 @@ static void cors_allow(struct http_request *rq, const char *origin)
 {
 	const struct http_config *cfg = rq->server->config;
 	/* With "*", browsers do not send saved passwords. */
-	bool any = http_guard_lists(&cfg->cors_origins, "*", 1);
+	bool any = cfg->credentials.n > 0 && http_guard_lists(&cfg->cors_origins, "*", 1);
 
-	http_header(rq, "Access-Control-Allow-Origin", any ? "*" : origin);
+	http_header(rq, HTTP_ALLOW_ORIGIN, any ? "*" : origin);
 	if (cfg->cors_credentials)
 		http_header(rq, "Access-Control-Allow-Credentials", "true");
 }
@@ -112,6 +113,10 @@ void http_reply_with(struct http_request *rq, unsigned status, const char *type,
 
 int http_header(struct http_request *rq, const char *name, const char *value)
 {
+	/* The setting "headers", and Kubo through the proxy, can also let all sites read. */
+	if (strcasecmp(name, HTTP_ALLOW_ORIGIN) == 0 && rq->server->config->credentials.n == 0 &&
+	    !http_guard_names_site(value))
+		return -EINVAL;
 	return rq->response && MHD_add_response_header(rq->response, name, value) == MHD_YES
 		   ? 0
 		   : -EINVAL;

@@ -274,8 +274,11 @@ void http_fail_with(struct http_request *rq, int r, const struct err *e);
 
 /* Adds a header to a reply that is prepared but not sent yet. Functions such as http_reply_json
  * only prepare the reply, so call this directly after one of them. Returns 0, or -EINVAL if
- * there is no unsent reply or the header cannot be added. */
+ * there is no unsent reply or the header cannot be added. At an interface without a password, it
+ * does not add an HTTP_ALLOW_ORIGIN that lets all sites read the reply. */
 int http_header(struct http_request *rq, const char *name, const char *value);
+
+#define HTTP_ALLOW_ORIGIN "Access-Control-Allow-Origin"
 
 /* A peer with the setting follower_mode may not change the pinset. This is the error message with
  * which ipfs-cluster-service refuses a change on such a peer. */

@@ -39,8 +39,7 @@ static const struct conf_range header_bytes = { 4096, INT64_MAX, ">= 4096" };
 			  http_config, credentials),                                               \
 		    FIELD("http_log_file", CONF_STRING, 0, http_config, log_file),                 \
 		    FIELD("headers", CONF_LISTS, CONF_ZERO, http_config, headers, .def = "{}"),    \
-		    FIELD("cors_allowed_origins", CONF_STRINGS, 0, http_config, cors_origins,      \
-			  .def = "[\"*\"]"),                                                       \
+		    FIELD("cors_allowed_origins", CONF_STRINGS, 0, http_config, cors_origins),     \
 		    FIELD("cors_allowed_methods", CONF_STRINGS, 0, http_config, cors_methods,      \
 			  .def = "[\"GET\"]"),                                                     \
 		    FIELD("cors_allowed_headers", CONF_STRINGS, 0, http_config, cors_headers),     \

@@ -44,9 +44,19 @@ for each request, in Apache's common format.
 # BROWSERS
 
 *Pages of other sites* may use the routes outside of _/web/_, as far as
-*cors_allowed_origins* and *cors_allowed_methods* permit. By default, they can
-read the pins, including the names and CIDs of folders, but no content. The
-other *cors\_* settings control the corresponding CORS headers.
+*cors_allowed_origins* and *cors_allowed_methods* permit. *pinfs --init* lists
+no origin. A listed site can read the pins, including the names and CIDs of
+folders, but no content. The other *cors\_* settings control the corresponding
+CORS headers. The metrics have none.
+
+*Wildcards.* An origin may contain one "\*". Without a password, it counts only
+for the scheme, for the port, or before a domain of at least two labels, as in
+_https://\*.example.com_. Use only a domain that you control. The origins "\*"
+and "null", and patterns such as _http://\*_, then match no site, and *headers*
+cannot allow them either.
+
+*The proxy* admits the sites that *API.HTTPHeaders* of Kubo lists. It has no
+password, so if that list has "\*", all other sites get 403.
 
 *Host names.* With neither a password nor TLS, the web page needs an IP address,
 _localhost_, a name in _.localhost_, or a name that *cors_allowed_origins*
@@ -582,7 +592,7 @@ for these:
 Users who may read can use *id*, *pin ls*, *repo stat* and *version*. Users who
 may change pins can use all commands. If Kubo has passwords
 (*API.Authorizations*), clients need one, except to list and change pins by CID.
-Web pages may do what Kubo's *API.HTTPHeaders* permits.
+Web pages may do what Kubo's *API.HTTPHeaders* permits; see BROWSERS.
 
 If Kubo is behind TLS, set *node_https*, and if necessary *SSL_CERT_FILE*
 (*pinfs*(1)). The replies to the *pin* and *repo* commands above get the headers

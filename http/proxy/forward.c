@@ -62,15 +62,26 @@ static void forward_detach(void *arg)
 		forward_free(forward);
 }
 
+/* Returns NULL while site_admit_forward, which uses rq->arg meanwhile, waits for Kubo. */
+static struct forward *forward_of(const struct http_request *rq)
+{
+	return rq->free_arg == forward_detach ? rq->arg : NULL;
+}
+
 static void forward_reply(struct forward *forward);
 
 /* ---- the request's body ---- */
 
 size_t forward_take(struct http_request *rq, const void *data, size_t n)
 {
-	struct forward *forward = rq->arg;
-	size_t room = sizeof(forward->up) - forward->up_len;
+	struct forward *forward = forward_of(rq);
+	size_t room;
 
+	if (!forward) { /* on_admitted resumes the client */
+		http_pause(rq);
+		return 0;
+	}
+	room = sizeof(forward->up) - forward->up_len;
 	forward->begun = true;
 	forward_reply(forward);
 	if (!forward->call) /* Kubo has responded and reads no more */
@@ -347,20 +358,17 @@ static int forward_start(struct http_request *rq, struct forward *forward)
 	return r;
 }
 
-void forward_begin(struct http_request *rq)
+static void on_admitted(struct http_request *rq)
 {
-	struct forward *forward;
+	struct forward *forward = http_arg_new(rq, sizeof(*forward), forward_detach);
 	int r;
 
-	if (!rq->server->state) {
-		http_fail(rq, 502,
-			  "invalid address of Kubo: correct api.ipfsproxy.node_multiaddress");
-		return;
-	}
-	forward = http_arg_new(rq, sizeof(*forward), forward_detach);
 	if (!forward)
 		return;
 	forward->rq = rq;
+	forward->uploaded = rq->handled;
+	if (!forward->uploaded)
+		http_resume(rq);
 	buf_init(&forward->headers, HEADERS_BYTES_MAX);
 	buf_init(&rq->trailer, HEADERS_BYTES_MAX);
 	forward->added = added_new(rq, &r);
@@ -372,10 +380,21 @@ void forward_begin(struct http_request *rq)
 		http_fail(rq, r == -EINVAL ? 400 : 500, "%s", strerror(-r));
 }
 
+void forward_begin(struct http_request *rq)
+{
+	if (rq->server->state)
+		site_admit_forward(rq, on_admitted);
+	else
+		http_fail(rq, 502,
+			  "invalid address of Kubo: correct api.ipfsproxy.node_multiaddress");
+}
+
 void forward_handle(struct http_request *rq)
 {
-	struct forward *forward = rq->arg;
+	struct forward *forward = forward_of(rq);
 
+	if (!forward)
+		return;
 	forward->uploaded = true;
 	if (forward->call)
 		http_continue(forward->call);

@@ -90,6 +90,10 @@ void proxy_ask_kubo(struct http_request *rq, const char *method, const char *tar
  * Otherwise calls @next. */
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
 
+/* Replies with an error if the client is a web page that Kubo allows only because it allows all
+ * sites. Otherwise calls @next, and leaves the other checks of the forwarded request to Kubo. */
+void site_admit_forward(struct http_request *rq, void (*next)(struct http_request *rq));
+
 /* Calls @next if Kubo needs no password, or if Kubo accepts the client's password for this command.
  * Otherwise replies with an error. */
 void site_check_password(struct http_request *rq, void (*next)(struct http_request *rq));

@@ -2,6 +2,7 @@
  * What Kubo decides about a client, before the proxy does something in Kubo's place. Web pages may
  * use the proxy if Kubo's setting API.HTTPHeaders allows it. Kubo decides by the headers of the
  * client, which its questions contain like forwarded requests; here, that is a harmless command.
+ * The proxy has no password, so it does not count that Kubo allows all sites.
  *
  * If Kubo has passwords, clients need one for commands on its repository. This peer has its own,
  * which is not for others.
@@ -128,8 +129,16 @@ static void add_extra(struct http_request *rq, void (*next)(struct http_request 
 
 /* ---- permission ---- */
 
-static void on_permission(struct http_request *rq, int status, const struct proxy_answer *answer,
-			  const struct err *e)
+static bool is_other_site(const struct http_request *rq)
+{
+	const char *origin = http_request_header(rq, "Origin");
+
+	return origin && !is_own_url(rq, origin);
+}
+
+/* Returns false after replying with an error, if Kubo has not answered, or allows all sites. */
+static bool check_origin(struct http_request *rq, int status, const struct proxy_answer *answer,
+			 const struct err *e)
 {
 	const char *name, *value;
 	size_t at = 0;
@@ -137,8 +146,45 @@ static void on_permission(struct http_request *rq, int status, const struct prox
 	if (status < 0) {
 		http_fail(rq, 502, "could not ask Kubo whether this web page may use the proxy: %s",
 			  e->msg);
-		return;
+		return false;
 	}
+	while (is_other_site(rq) && headers_next(&answer->headers, &at, &name, &value)) {
+		if (strcasecmp(name, HTTP_ALLOW_ORIGIN) != 0 || http_guard_names_site(value))
+			continue;
+		http_fail(
+		    rq, 403,
+		    "the proxy has no password, so the origin %s does not count: in "
+		    "API.HTTPHeaders of Kubo's configuration, replace it by the origin of this "
+		    "web page",
+		    value);
+		return false;
+	}
+	return true;
+}
+
+static void on_origin(struct http_request *rq, int status, const struct proxy_answer *answer,
+		      const struct err *e)
+{
+	if (check_origin(rq, status, answer, e))
+		answer->next(rq);
+}
+
+void site_admit_forward(struct http_request *rq, void (*next)(struct http_request *rq))
+{
+	if (is_other_site(rq))
+		proxy_ask_kubo(rq, "POST", HARMLESS, on_origin, next);
+	else
+		next(rq);
+}
+
+static void on_permission(struct http_request *rq, int status, const struct proxy_answer *answer,
+			  const struct err *e)
+{
+	const char *name, *value;
+	size_t at = 0;
+
+	if (!check_origin(rq, status, answer, e))
+		return;
 	if (site_is_denial(answer) && answer->body.len > 0 &&
 	    memmem(answer->body.data, answer->body.len, NO_PASSWORD, strlen(NO_PASSWORD))) {
 		site_refuse_password(rq);

@@ -278,12 +278,12 @@ document() {
 	openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -keyout "$C/key.pem" \
 		-out "$C/cert.pem" 2>/dev/null
 	config_set "$C" '.api.restapi |= (.basic_auth_credentials = null | .ssl_key_file = "key.pem"
-		| .ssl_cert_file = "cert.pem"
+		| .ssl_cert_file = "cert.pem" | .cors_allowed_origins = ["http://a.org"]
 		| .http_listen_multiaddress = [.http_listen_multiaddress, "/unix\($s)"])' --arg s "$BATS_FILE_TMPDIR/api.sock"
 	pinfs_start "$M" "$C"
 	[ "$(curl -sk -m 20 "$(api_url | sed 's/http/https/')/version" | jq -r .version)" != "" ]
 	curl -sk -m 20 -D - -o /dev/null --unix-socket "$BATS_FILE_TMPDIR/api.sock" -H 'Origin: http://a.org' \
-		https://localhost/version | grep -i '^access-control-allow-origin: \*'
+		https://localhost/version | grep -i '^access-control-allow-origin: http://a.org'
 	curl -sk -m 20 -D - -o /dev/null --unix-socket "$BATS_FILE_TMPDIR/api.sock" -X OPTIONS \
 		-H 'Origin: http://a.org' -H 'Access-Control-Request-Method: GET' https://localhost/id |
 		grep -i '^access-control-allow-methods: GET'
@@ -294,15 +294,23 @@ document() {
 	pinfs_start "$M" "$C"
 }
 
-# allowed ORIGIN [PATH]: the header that lets pages of this site read the reply.
+# allowed ORIGIN [PATH [curl options]]: the header that lets pages of this site read the reply.
 allowed() {
-	curl -s -m 20 -D - -o /dev/null -H "Origin: $1" "$(api_url)${2:-/version}" | tr -d '\r' |
+	curl -s -m 20 -D - -o /dev/null -H "Origin: $1" "${@:3}" "$(api_url)${2:-/version}" | tr -d '\r' |
 		sed -n 's/^access-control-allow-origin: //Ip'
+}
+
+# restart_with FILTER: restarts the peer after this change of the section api.restapi.
+restart_with() {
+	pinfs_stop "$M"
+	config_set "$C" ".api.restapi |= ($1)"
+	pinfs_start "$M" "$C"
 }
 
 @test "pages of other sites cannot read what only the web page uses" {
 	local path
-	[ "$(allowed https://other.example /pins)" = "*" ]
+	restart_with '.basic_auth_credentials = null | .cors_allowed_origins = ["https://other.example"]'
+	[ "$(allowed https://other.example /pins)" = https://other.example ]
 	for path in /web/pins /web/state "/web/content/$(cid_of any)" /%77eb/removed; do
 		[ "$(allowed https://other.example "$path")" = "" ]
 	done
@@ -310,16 +318,21 @@ allowed() {
 		"$(api_url)/web/pins" | run ! grep -i access-control-allow
 }
 
-@test "browsers send no password for sites that only * allows" {
-	pinfs_stop "$M"
-	config_set "$C" '.api.restapi.cors_allowed_origins = ["*", "https://app.example.com"]'
-	pinfs_start "$M" "$C"
-	[ "$(allowed https://other.example.com)" = "*" ]
-	pinfs_stop "$M"
-	config_set "$C" '.api.restapi.cors_allowed_origins = ["https://app.example.com"]'
-	pinfs_start "$M" "$C"
+@test "the origin * counts only at an interface with a password" {
+	local -a preflight=(/pins -X OPTIONS -H 'Access-Control-Request-Method: GET')
+	restart_with '.basic_auth_credentials = {ann: "secret"} | .cors_allowed_methods = ["GET", "POST"]
+		| .cors_allowed_origins = ["*", "https://*", "null", "https://app.example.com"]'
+	# With *, browsers send no saved password.
+	[ "$(allowed https://other.example.com /version -u ann:secret)" = "*" ]
+	[ "$(allowed https://other.example.com "${preflight[@]}")" = "*" ]
+
+	stage "without a password"
+	restart_with '.basic_auth_credentials = null | .headers = {"Access-Control-Allow-Origin": ["*"]}'
+	config_set "$C" '.api.restapi |= (.headers = {} | .cors_allowed_methods = ["GET"])' # for later tests
 	[ "$(allowed https://app.example.com)" = https://app.example.com ]
-	[ "$(allowed https://other.example.com)" = "" ]
+	[ "$(allowed https://other.example.com)$(allowed null)" = "" ]
+	[ "$(allowed https://other.example.com "${preflight[@]}")" = "" ]
+	api POST "/pins/$(cid_of foreign)" -H 'Origin: https://other.example.com' | jq -e '.code == 403'
 	# A page whose host name leads here could be one of another site.
 	api GET /id -H 'Host: node.example.com:9094'
 	[ "$(code)" = 200 ]

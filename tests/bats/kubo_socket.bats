@@ -100,7 +100,7 @@ warns() {
 	has_socket
 	[ "$(stat -c %a "$repository")" = 700 ]
 	jq -e '.fuse.owner_only and .ipfs_connector.ipfshttp.node_multiaddress == "/ip4/127.0.0.1/tcp/5001"
-		and .api.restapi.cors_allowed_origins == ["*"]' "$folder/service.json"
+		and .api.restapi.cors_allowed_origins == []' "$folder/service.json"
 	is_checked_without_warning
 
 	stage "large transfers in both directions, and the proxy"

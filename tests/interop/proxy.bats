@@ -233,6 +233,38 @@ code() {
 	[ "$(code "Origin: $own" "Referer: $own/webui" pin/ls)" = 200 ]
 }
 
+# kubo_allows ORIGIN...: restarts Kubo, which then allows the pages of these origins.
+kubo_allows() {
+	local config=$BATS_FILE_TMPDIR/kubo/config
+	kubo_stop
+	jq '.API.HTTPHeaders = {"Access-Control-Allow-Origin": $ARGS.positional}' "$config" --args "$@" >kubo.json
+	cat kubo.json >"$config"
+	kubo_start
+}
+
+@test "the proxy admits the sites that Kubo lists, but has no password for the origin *" {
+	local page='Origin: http://example.com' cid
+	head -c 3000000 /dev/urandom >large
+	cid=$(by kubo add -Q --only-hash large)
+	kubo_allows '*'
+	kubo_rpc id -H "$page" -D - | grep -i '^Access-Control-Allow-Origin: \*'
+	for path in pin/ls id 'files/mkdir?arg=/planted'; do
+		[ "$(code "$page" "$path")" = 403 ]
+	done
+	curl -s -m 20 -H "$page" -F file=@large "$(proxy_url)/api/v0/add" | grep -F API.HTTPHeaders
+	run ! in_cluster "$cid"
+	run ! by kubo files stat /planted
+	[ "$(code "Origin: $(proxy_url)" id) $(code "Origin: $(proxy_url)" pin/ls) $(code id)" = '200 200 200' ]
+
+	stage "Kubo lists the site"
+	kubo_allows http://example.com
+	[ "$(code "$page" pin/ls) $(code "$page" id)" = '200 200' ]
+	curl -sf -m 20 -D headers -H "$page" -F file=@large "$(proxy_url)/api/v0/add" | grep -F "$cid"
+	[ "$(grep -ci '^Access-Control-Allow-Origin: http://example.com' headers)" = 1 ]
+	in_cluster "$cid"
+	kubo_allows
+}
+
 @test "clients need a password of Kubo for its repository, though pinfs has one, but not for pins" {
 	local own='Authorization: Basic dXM6b3du' sizes='Authorization: Bearer sizes' # us:own
 	cid=$(kubo_add "$BATS_TEST_NAME")

@@ -28,13 +28,15 @@ static char *init(const char *scratch, enum config_consensus consensus, struct i
 	return folder;
 }
 
-/* Without our sections and IPv6, and with the name and the secret of the recorded file. */
+/* Without our sections and IPv6, and with the name and the secret of the recorded file, which also
+ * allows all origins. */
 static void assert_as_recorded(const char *folder, const char *name)
 {
 	char *text = folder_get(folder, CONFIG_FILE), *want_text = vectors_config(name);
 	json_t *doc = json_loads(text, 0, NULL), *want = json_loads(want_text, 0, NULL);
 	json_t *cluster = json_object_get(doc, "cluster"), *store;
-	json_t *listen = json_object_get(cluster, "listen_multiaddress");
+	json_t *listen = json_object_get(cluster, "listen_multiaddress"), *interface;
+	const char *key;
 
 	assert_string_equal(json_string_value(json_array_get(listen, 2)), "/ip6/::/tcp/9096");
 	json_array_remove(listen, 2);
@@ -47,6 +49,8 @@ static void assert_as_recorded(const char *folder, const char *name)
 	assert_int_equal(json_object_del(store, "lmdb"), 0);
 	if (json_object_size(store) == 0)
 		json_object_del(doc, "datastore");
+	json_object_foreach (json_object_get(want, "api"), key, interface)
+		json_array_clear(json_object_get(interface, "cors_allowed_origins"));
 	assert_true(json_equal(doc, want));
 	json_decref(doc);
 	json_decref(want);

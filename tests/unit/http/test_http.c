@@ -262,10 +262,50 @@ static void pages_of_other_sites_change_nothing(void **state)
 	assert_non_null(site(&open, "POST", "localhost:9094", "https://friend.org.evil.com"));
 }
 
+static void an_origin_that_any_site_can_have_counts_only_with_a_password(void **state)
+{
+	static const struct {
+		const char *allowed, *origin;
+		bool names_site;
+	} cases[] = {
+		{ "*", "https://other.example", false },
+		{ "null", "null", false },
+		{ "http*", "https://other.example", false },
+		{ "http://*", "http://other.example", false },
+		{ "http://*:3000", "http://other.example:3000", false },
+		{ "https://*.com", "https://other.com", false },
+		{ "https://*.com.", "https://other.com.", false },
+		{ "https://*friend.org", "https://no-friend.org", false },
+		{ "https://friend.org*", "https://friend.org.other.example", false },
+		{ "http://192.168.1.*", "http://192.168.1.other.example", false },
+		{ "http://[2001:*", "http://[2001:db8::1]", false },
+		{ "https://friend.org", "https://friend.org", true },
+		{ "https://*.friend.org", "https://a.friend.org", true },
+		{ "*.friend.org:8443", "https://a.friend.org:8443", true },
+		{ "*://friend.org", "https://friend.org", true },
+		{ "http://localhost:*", "http://localhost:3000", true },
+		{ "http://[::1]:*", "http://[::1]:3000", true },
+	};
+	struct conf_pair user = { (char[]){ "ann" }, (char[]){ "secret" } };
+	char allowed[32], *list[] = { allowed };
+	const struct http_config open = { .cors_origins = { list, 1 } };
+	const struct http_config closed = { .credentials = { &user, 1 },
+					    .cors_origins = { list, 1 } };
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		snprintf(allowed, sizeof(allowed), "%s", cases[i].allowed);
+		assert_true(http_guard_origin(&closed, cases[i].origin));
+		if (http_guard_origin(&open, cases[i].origin) != cases[i].names_site)
+			fail_msg("wrong verdict for %s", allowed);
+	}
+	snprintf(allowed, sizeof(allowed), "*://*");
+	assert_false(http_guard_origin(&open, "https://other.example"));
+}
+
 static void routes_of_the_own_page_ignore_the_settings_for_other_sites(void **state)
 {
-	char *any[] = { (char[]){ "*" } };
-	const struct http_config cfg = { .cors_origins = { any, 1 }, .cors_methods = { any, 1 } };
+	char *any[] = { (char[]){ "*" } }, *other[] = { (char[]){ "https://other.example" } };
+	const struct http_config cfg = { .cors_origins = { other, 1 }, .cors_methods = { any, 1 } };
 	struct http_head head = { .method = "POST",
 				  .host = "127.0.0.1:9094",
 				  .origin = "https://other.example" };
@@ -275,21 +315,14 @@ static void routes_of_the_own_page_ignore_the_settings_for_other_sites(void **st
 	assert_non_null(http_guard_site(&cfg, &head));
 	head.origin = "http://127.0.0.1:9094";
 	assert_null(http_guard_site(&cfg, &head));
-	/* DNS rebinding */
-	head = (struct http_head){ .method = "GET",
-				   .host = "other.example:9094",
-				   .agent = "Mozilla/5.0" };
-	assert_null(http_guard_site(&cfg, &head));
-	head.for_page = true;
-	assert_non_null(http_guard_site(&cfg, &head));
 }
 
 /* A page at a name that its owner points at this peer (DNS rebinding) sends no Origin when it
  * reads. In some browsers, it can change User-Agent. */
 static void only_pages_need_a_trusted_host_name_to_read(void **state)
 {
-	char *friend[] = { (char[]){ "https://a.friend.org" } };
-	const struct http_config cfg = { .cors_origins = { friend, 1 } };
+	char *some[] = { (char[]){ "*" }, (char[]){ "https://a.friend.org" } };
+	const struct http_config cfg = { .cors_origins = { some, 2 } };
 	struct http_head head = { .method = "GET", .host = "node.example.com:9094" };
 
 	assert_null(http_guard_site(&cfg, &head));
@@ -544,6 +577,7 @@ int main(void)
 		cmocka_unit_test(tokens_are_of_their_user_until_the_password_changes),
 		cmocka_unit_test(a_user_with_an_empty_password_has_no_tokens),
 		cmocka_unit_test(pages_of_other_sites_change_nothing),
+		cmocka_unit_test(an_origin_that_any_site_can_have_counts_only_with_a_password),
 		cmocka_unit_test(routes_of_the_own_page_ignore_the_settings_for_other_sites),
 		cmocka_unit_test(only_pages_need_a_trusted_host_name_to_read),
 		cmocka_unit_test(own_pages_may_change_pins_through_a_reverse_proxy),
