@@ -28,6 +28,7 @@ struct daemon {
 	/* The section "fuse", with overrides from the command line. */
 	struct fs_config fs_config;
 	struct rights rights;
+	char config_option[CONFIG_OPTION_MAX]; /* for the messages of the HTTP interfaces */
 	struct lockfile lock;
 	char *data_folder;
 	char *raft_folder;

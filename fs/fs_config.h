@@ -16,8 +16,9 @@ struct fs_config {
 	 * runs pinfs may. */
 	char *backup;
 	/* What HTTP clients without a password may do. With "mount", local users have the same
-	 * rights as in the mount. With "all", clients may do everything. "" acts like "all", but
-	 * health/problems warns about it. */
+	 * rights as in the mount. With "all", clients may do everything. "", as in the
+	 * configuration of ipfs-cluster-service, acts like "all" for the routes of that program,
+	 * and like "mount" for the others. */
 	char *http_rights;
 	int32_t audit_days; /* age at which lines of the audit log are deleted */
 	/* The mass-removal limit: how many pins one burst of removals may unpin. Removals less than

@@ -38,6 +38,12 @@ struct http_front_options {
 	 * without passwords, its clients have no rights. If @rights is NULL, the clients of all
 	 * interfaces without passwords may do everything. */
 	const struct rights *rights;
+	/* @rights do not apply to the routes that ipfs-cluster-service has too, so that a takeover
+	 * locks out none of its clients. */
+	bool opens_go_routes;
+	/* With @opens_go_routes: the text that a command needs to find @folder, such as
+	 * " -o config=FOLDER", or "". */
+	const char *config_option;
 	/* A page at a local name, which anybody on the network can claim, gets no rights of a Unix
 	 * user (guard.h). */
 	bool owner_only;

@@ -36,7 +36,8 @@ struct http_interface {
 	 * usually Kubo, so anybody who can use Kubo would get the rights of the user who runs Kubo.
 	 * Therefore, if no passwords are configured, the server refuses all requests with 403. It
 	 * still serves those that never need a password, such as GET /health. If
-	 * http_front_options.rights is NULL, this flag has no effect. */
+	 * http_front_options.rights is NULL, or a route is exempt from them, this flag has no
+	 * effect. */
 	bool is_for_kubo;
 	/* An optional, asynchronous access check that runs before a route's handler. It is skipped
 	 * for routes that stream their request body (http_route.begin). It calls @next to admit the
@@ -224,6 +225,7 @@ ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
  *  - Passwords are configured for the server.
  *  - The interface is open to everybody (http_interface.is_public).
  *  - http_front_options.rights is NULL.
+ * Even if it is true, http_front_options.opens_go_routes exempts the routes with HTTP_GO.
  */
 bool http_uses_rights(const struct http_server *server);
 

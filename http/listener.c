@@ -262,8 +262,8 @@ static enum problem_kind find_risk(const struct http_listener *listener, int fd)
 	const struct http_interface *interface = listener->server->interface;
 	const struct http_config *cfg = listener->server->config;
 
-	/* A server that uses rights refuses clients on other hosts. */
-	if (http_uses_rights(listener->server))
+	/* A server that uses rights for all routes refuses clients on other hosts. */
+	if (http_uses_rights(listener->server) && !listener->server->front->opt.opens_go_routes)
 		return interface->is_for_kubo || socket_users_are_known(fd)
 			   ? PROBLEM_NR
 			   : PROBLEM_HTTP_USERS_UNKNOWN;

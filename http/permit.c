@@ -12,6 +12,7 @@
 #include "http/internal.h"
 #include "http/socket_user.h"
 #include "util/container.h"
+#include "util/program.h"
 
 static bool is_forwarded(const struct http_request *rq)
 {
@@ -29,13 +30,20 @@ bool http_uses_rights(const struct http_server *server)
 	       !server->interface->is_public;
 }
 
+/* Returns whether the rights of the client's user apply to the route of @rq. */
+static bool has_user_rights(const struct http_request *rq)
+{
+	return http_uses_rights(rq->server) && !rq->is_public &&
+	       !(rq->front->opt.opens_go_routes && rq->route->flags & HTTP_GO);
+}
+
 /* Appends why the client lacks the right; nothing: it has it. */
 static int permit_explain(const struct http_request *rq, enum right what, struct buf *out)
 {
 	struct rights_user user = { .uid = rq->uid };
 
 	user.n_groups = http_groups_of(rq, &user.groups);
-	if (!http_uses_rights(rq->server) || rq->is_public)
+	if (!has_user_rights(rq))
 		return 0;
 	if (rq->server->interface->is_for_kubo)
 		return buf_str(out, "the pinning service needs a password, because all users of "
@@ -61,8 +69,7 @@ bool http_has_modes(const struct http_request *rq)
 	struct rights_user user = { .uid = rq->uid };
 
 	user.n_groups = http_groups_of(rq, &user.groups);
-	return http_uses_rights(rq->server) &&
-	       !rights_mode_allows(rq->front->opt.rights, &user, 0, R_OK);
+	return has_user_rights(rq) && !rights_mode_allows(rq->front->opt.rights, &user, 0, R_OK);
 }
 
 bool http_is_owner(const struct http_request *rq)
@@ -88,19 +95,33 @@ bool http_identify(struct http_request *rq)
 	return !rights_need_groups(rq->front->opt.rights, rq->uid) || !http_groups_ask(rq);
 }
 
-bool http_permit(struct http_request *rq, enum right what)
+/* Appends the settings that would admit a refused client. */
+static int add_advice(const struct http_request *rq, struct buf *out)
 {
 	const struct http_interface *interface = rq->server->interface;
+	const struct http_front_options *opt = &rq->front->opt;
+	int r = buf_printf(out, "; basic_auth_credentials in %s allows those with a password",
+			   interface->is_proxy ? http_rest.section : interface->section);
+
+	if (r < 0 || !opt->opens_go_routes)
+		return r;
+	return buf_printf(out,
+			  "; to give every client all rights instead, also to your files, stop "
+			  "pinfs, run %s --init --http-rights all%s, and start it again",
+			  program_command(), opt->config_option);
+}
+
+bool http_permit(struct http_request *rq, enum right what)
+{
 	struct buf why = BUF_INIT(0);
 	int r = permit_explain(rq, what, &why);
 
+	if (r == 0 && why.len > 0)
+		r = add_advice(rq, &why);
 	if (r < 0)
 		http_fail_with(rq, r, NULL);
 	else if (why.len > 0)
-		http_fail(rq, 403,
-			  "%.*s; basic_auth_credentials in %s allows those with a password",
-			  (int)why.len, (const char *)why.data,
-			  interface->is_proxy ? http_rest.section : interface->section);
+		http_fail(rq, 403, "%.*s", (int)why.len, (const char *)why.data);
 	buf_deinit(&why);
 	return !rq->response;
 }

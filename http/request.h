@@ -90,13 +90,17 @@ enum {
 	 * a read-only peer. The IPFS proxy uses this for the commands that it forwards to Kubo. */
 	HTTP_WRITERS = 1 << 3,
 	HTTP_PIN = 1 << 4, /* the route accepts the options of a pin as parameters */
+	/* ipfs-cluster-service has the route too, and lets all clients use it. So does pinfs with
+	 * the configuration of that program (http_front_options.opens_go_routes). Never set this
+	 * flag for a route that pinfs adds. */
+	HTTP_GO = 1 << 5,
 
 	/* The remaining flags decide which unknown parameters are ignored (harmless.h). */
 	/* the route's parameters filter what it returns; implied by HTTP_LISTS */
-	HTTP_SELECTS = 1 << 5,
-	HTTP_SERIES = 1 << 6,  /* the route returns a complete list, and has no filters */
-	HTTP_CREATES = 1 << 7, /* the route creates or changes the pins that the request names */
-	HTTP_REMOVES = 1 << 8, /* the route removes the pins that the request names */
+	HTTP_SELECTS = 1 << 6,
+	HTTP_SERIES = 1 << 7,  /* the route returns a complete list, and has no filters */
+	HTTP_CREATES = 1 << 8, /* the route creates or changes the pins that the request names */
+	HTTP_REMOVES = 1 << 9, /* the route removes the pins that the request names */
 };
 
 struct http_route {

@@ -32,6 +32,11 @@ and root, except in the proxy. The download of a folder with a file that the
 user may not read gets 403. If *fuse.http_rights* is not *mount*, any token
 works at the Pinning Service API.
 
+*After a takeover,* *fuse.http_rights* is missing. All clients can then use the
+routes of *ipfs-cluster-service*, which include the whole proxy and Pinning
+Service API. The table of rights applies to all other routes: _/_, _/web/_, and
+those under "Additions". The value *all* opens these too.
+
 *The invitation* contains the cluster secret. So with any settings, *pinfs*
 sends it only over a connection that the owner has opened on the same machine.
 Without a password, a page at a local name does not get it either. DAILY BACKUPS
@@ -370,8 +375,9 @@ A disk that hangs delays only the requests for its own archive. The errors are:
 # WEB PAGE
 
 The REST API serves the web page at */*, also with *--no-mount*. The page has
-the rules and limits of the mount, and with *http\_rights* its rights. Readers
-see no editing controls. _docs/web-page.md_ introduces it.
+the rules and limits of the mount, and its rights unless a password is set or
+*http\_rights* is *all*. Readers see no editing controls. _docs/web-page.md_
+introduces it.
 
 - Only the owner sees the invitation and frees earlier versions, on the same
   machine. Only the owner there, and users with a password, can look into the

@@ -336,8 +336,9 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 
 *http_rights* = "" (*pinfs --init* writes "mount")
 	With "mount", local users without a password have the same rights over HTTP
-	as in the mount. With "all", all clients may do everything. "" is "all" with
-	a warning.
+	as in the mount. With "all", all clients may do everything. "", as in the
+	configuration of *ipfs-cluster-service*, is "all" for the routes of that
+	program, with a warning, and "mount" for those that *pinfs* adds.
 
 *merge* = true
 	With true, the changes of several peers to one folder of _files/_ are

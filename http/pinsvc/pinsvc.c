@@ -196,13 +196,13 @@ static void delete_pin(struct http_request *rq)
 
 static const struct http_route routes[] = {
 	{ "GET", "/pins?cid|name|match|status|before|after|limit|meta|meta-*", pinsvc_get_pins,
-	  HTTP_LISTS },
-	{ "POST", "/pins", post_pin, HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
-	{ "GET", "/pins/{id}", pinsvc_get_pin },
-	{ "POST", "/pins/{id}", replace_pin, HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
-	{ "DELETE", "/pins/{id}", delete_pin, HTTP_CHANGES | HTTP_REMOVES },
-	{ "POST", "/token", http_post_token },
-	{ "GET", "/health?*", http_get_health },
+	  HTTP_GO | HTTP_LISTS },
+	{ "POST", "/pins", post_pin, HTTP_GO | HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
+	{ "GET", "/pins/{id}", pinsvc_get_pin, HTTP_GO },
+	{ "POST", "/pins/{id}", replace_pin, HTTP_GO | HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
+	{ "DELETE", "/pins/{id}", delete_pin, HTTP_GO | HTTP_CHANGES | HTTP_REMOVES },
+	{ "POST", "/token", http_post_token, HTTP_GO },
+	{ "GET", "/health?*", http_get_health, HTTP_GO },
 	{ NULL },
 };
 

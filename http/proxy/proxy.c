@@ -8,8 +8,9 @@
 #define LOG_AREA "http"
 #include "util/log.h"
 
-#define COMMAND(fn, flags) fn, flags, ARGUMENTS_BODY_MAX
-#define FORWARDED(flags) forward_handle, flags, 0, forward_begin, forward_take
+/* Commands of Kubo, all of which the proxy of ipfs-cluster-service serves too. */
+#define COMMAND(fn, flags) fn, HTTP_GO | (flags), ARGUMENTS_BODY_MAX
+#define FORWARDED(flags) forward_handle, HTTP_GO | (flags), 0, forward_begin, forward_take
 
 /* The options of Kubo's commands, and what its JavaScript client adds. */
 #define PIN_ADD "?arg|recursive|r|name|n|type|t|progress|stream|fast-provide-*"
@@ -45,7 +46,7 @@ static const struct http_route routes[] = {
 static const struct http_route otherwise = { .method = "*",
 					     .pattern = "/{*}?*",
 					     .handle = forward_handle,
-					     .flags = HTTP_WRITERS,
+					     .flags = HTTP_GO | HTTP_WRITERS,
 					     .begin = forward_begin,
 					     .take = forward_take };
 

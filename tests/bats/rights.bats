@@ -237,15 +237,22 @@ http() { verdict "$(request "$who" "$@")"; }
 }
 
 # bats test_tags=root
-@test "a configuration without http_rights works as before, and pinfs says how to close HTTP" {
+@test "without http_rights, all can use the routes of ipfs-cluster-service, and pinfs says how to close them" {
+	local all='yes yes yes yes yes yes' wrong=0 path
 	config_set "$C" 'del(.fuse)'
 	pinfs_start "$M" "$C"
-	[ "$(request stranger POST restapi "/pins/$cid")" = 200 ]
+	row "$all" 'changing a pin by REST' http POST restapi "/pins/$cid"
+	for path in /id /version /peers /allocations "/allocations/$cid" /pins "/pins/$cid" \
+		/health/{graph,alerts,bandwidth} /monitor/metrics{,/ping}; do
+		[ "$(verdict "$(request stranger GET restapi "$path")")" = yes ]
+	done
+	row "$all" 'pins by the proxy' http POST ipfsproxy /api/v0/pin/ls
+	row "$all" 'the pinning service' http GET pinsvcapi /pins
+	[ "$wrong" = 0 ]
+	[ "$(request stranger POST ipfsproxy "/api/v0/cat?arg=$cid")" = 502 ] # there is no Kubo
+	[ "$(request stranger DELETE restapi "/pins/$cid" -H 'X-Forwarded-For: 192.0.2.1')" = 200 ]
 	[ "$(as user grep -c http-rights "$M/health/problems")" = 0 ]
 	grep 'pinfs --init --http-rights mount' "$M.log"
-	as user cat "$M/state/export" >"$BATS_TEST_TMPDIR/dump"
-	[ "$(request stranger POST restapi /web/restore --data-binary "@$BATS_TEST_TMPDIR/dump")" = 200 ]
-	[ "$(as user jq .uid "$M/state/import.result")" = 0 ] # the user is not known
 	pinfs_stop "$M"
 	run as user "$PINFS" --check -o "config=$C"
 	[[ $output == *"warn  HTTP: "*"pinfs --init --http-rights mount"* ]]
@@ -255,6 +262,40 @@ http() { verdict "$(request "$who" "$@")"; }
 	[ "$(request stranger POST restapi "/pins/$cid")" = 403 ]
 	run as user "$PINFS" --check -o "config=$C"
 	[[ $output != *http-rights* ]]
+}
+
+# bats test_tags=root
+@test "without http_rights, the routes that pinfs adds have the rights of the mount, and the refusal names the command" {
+	local wrong=0 route command
+	config_set "$C" 'del(.fuse)'
+	pinfs_start "$M" "$C" -o "$options"
+	row 'yes yes yes yes yes no' 'the web page' http GET restapi /
+	row 'yes yes no yes no no' 'changing a pin there' http POST restapi /web/batch -d "+$cid"
+	row 'yes yes no no yes no' 'the mass-removal limit' http POST restapi /state/allow/5
+	[ "$wrong" = 0 ]
+	for route in 'POST /peers/'{repin,balance/1,maintenance/1h,remove/alpha} 'GET /peers/balance' \
+		'POST /health/dismiss/any' 'GET /web/'{state,pins,backup,"content/$cid"} \
+		{GET,PUT}' /web/files/content?path=any' 'POST /web/restore'; do
+		[ "$(request stranger "${route% *}" restapi "${route#* }")" = 403 ]
+	done
+	[ "$(request owner GET restapi /web/pins -H 'X-Forwarded-For: 192.0.2.1')" = 403 ]
+
+	stage "the command of the refusal"
+	command=$(person stranger curl -s "$(api_url)/web/pins" | jq -r '.message | capture("run pinfs (?<a>.*), and start").a')
+	[ "$command" = "--init --http-rights all -o config=$C" ]
+	pinfs_stop "$M"
+	# shellcheck disable=SC2086 # several words
+	as user "$PINFS" $command
+	pinfs_start "$M" "$C"
+	as user cat "$M/state/export" >"$BATS_TEST_TMPDIR/dump"
+	[ "$(request stranger POST restapi /web/restore --data-binary "@$BATS_TEST_TMPDIR/dump")" = 200 ]
+	[ "$(as user jq .uid "$M/state/import.result")" = 0 ] # the user is not known
+
+	stage "a password"
+	pinfs_stop "$M"
+	config_set "$C" 'del(.fuse) | .api.restapi.basic_auth_credentials = { ann: "a long password" }'
+	pinfs_start "$M" "$C"
+	[ "$(request stranger GET restapi /web/pins -u "ann:a long password")" = 200 ]
 }
 
 # ---- files/ ----

@@ -170,7 +170,7 @@ browse() {
 
 	stage "rights for all users do not include it"
 	pinfs_stop "$M"
-	config_set "$C" 'del(.fuse.http_rights)'
+	config_set "$C" '.fuse.http_rights = "all"'
 	pinfs_start "$M" "$C"
 	as other curl -sf "$url/web/backups"
 	[ "$(status_for other) $(status_for root)" = "403 200" ]

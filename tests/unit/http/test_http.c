@@ -302,6 +302,26 @@ static void an_origin_that_any_site_can_have_counts_only_with_a_password(void **
 	assert_false(http_guard_origin(&open, "https://other.example"));
 }
 
+static unsigned count_go_routes(const struct http_interface *interface)
+{
+	unsigned n = 0;
+
+	for (const struct http_route *route = interface->routes; route->method; route++) {
+		if (!(route->flags & HTTP_GO))
+			continue;
+		assert_null(strstr(route->pattern, "/web/"));
+		n++;
+	}
+	return n;
+}
+
+/* The numbers are those of ipfs-cluster 1.1.6, and do not grow with the routes of pinfs. */
+static void only_the_routes_of_the_reference_stay_open_after_a_takeover(void **state)
+{
+	assert_int_equal(24, count_go_routes(&http_rest));
+	assert_int_equal(7, count_go_routes(&http_pinsvc));
+}
+
 static void routes_of_the_own_page_ignore_the_settings_for_other_sites(void **state)
 {
 	char *any[] = { (char[]){ "*" } }, *other[] = { (char[]){ "https://other.example" } };
@@ -578,6 +598,7 @@ int main(void)
 		cmocka_unit_test(a_user_with_an_empty_password_has_no_tokens),
 		cmocka_unit_test(pages_of_other_sites_change_nothing),
 		cmocka_unit_test(an_origin_that_any_site_can_have_counts_only_with_a_password),
+		cmocka_unit_test(only_the_routes_of_the_reference_stay_open_after_a_takeover),
 		cmocka_unit_test(routes_of_the_own_page_ignore_the_settings_for_other_sites),
 		cmocka_unit_test(only_pages_need_a_trusted_host_name_to_read),
 		cmocka_unit_test(own_pages_may_change_pins_through_a_reverse_proxy),
