@@ -48,7 +48,7 @@
  * requests.
  *
  * A route needs the flag HTTP_BACKUP if it exposes the audit log, or the data of the mount's
- * folders state/ (export and import of the pinset) and backups/.
+ * folders state/ and backups/. Only the present pinset, as in state/export, does not need it.
  *
  * To add an interface (another port), write a table like that of http/rest/rest.c, fill its struct
  * http_config in daemon/config/conf_api.c, and add a line to http_front_new.

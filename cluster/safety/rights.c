@@ -10,7 +10,7 @@ static const struct {
 } table[RIGHT_NR] = {
 	[RIGHT_READ] = { "read pins", "access" },
 	[RIGHT_WRITE] = { "change pins", "write" },
-	[RIGHT_BACKUP] = { "use state/, backups/ and audit", "backup" },
+	[RIGHT_BACKUP] = { "use backups/, audit, or state/ except state/export", "backup" },
 };
 
 static int find_group(const char *name, gid_t *ret, struct err *e)

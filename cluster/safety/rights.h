@@ -19,9 +19,9 @@
 
 /* What a user can be allowed to do. RIGHT_WRITE and RIGHT_BACKUP also require RIGHT_READ. */
 enum right {
-	RIGHT_READ,   /* read pins, their content, and the state of the peer */
+	RIGHT_READ,   /* read pins, their dump and content, and the state of the peer */
 	RIGHT_WRITE,  /* change pins and members */
-	RIGHT_BACKUP, /* use state/, backups/ and audit */
+	RIGHT_BACKUP, /* use backups/, audit, and all of state/ */
 	RIGHT_NR
 };
 

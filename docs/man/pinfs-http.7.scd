@@ -26,11 +26,12 @@ gives all rights, and other clients have none. *POST /token* returns a token for
 *Authorization: Bearer*, which is valid until the user's password changes.
 
 *Without passwords.* "Without a password" in _docs/http.md_ has the table of
-rights. Its column for backups includes dumps, restores, the latest changes and
-the mass-removal limit. The modes in _files/_ restrict all users but the owner
-and root, except in the proxy. The download of a folder with a file that the
-user may not read gets 403. If *fuse.http_rights* is not *mount*, any token
-works at the Pinning Service API.
+rights. Its column for backups includes saved dumps, restores, the latest
+changes and the mass-removal limit. All readers get the dump of the present
+pins. The modes in _files/_ restrict all users but the owner and root, except in
+the proxy. The download of a folder with a file that the user may not read gets
+403. If *fuse.http_rights* is not *mount*, any token works at the Pinning
+Service API.
 
 *After a takeover,* *fuse.http_rights* is missing. All clients can then use the
 routes of *ipfs-cluster-service*, which include the whole proxy and Pinning

@@ -506,10 +506,18 @@ int plain_link(struct call *call, enum fixed dir, const char *name, const char *
 
 /* ---- functions of the file ---- */
 
+/* A draft in state/ has the rights of state/import, which it may become. */
+static enum node_class class_of(const struct plain_file *file)
+{
+	if (file->is_link)
+		return CLASS_LINK;
+	return file->dir == FIXED_STATE ? CLASS_IMPORT : CLASS_WRITABLE;
+}
+
 static void plain_stat(struct fs *fs, const struct plain_file *file, struct stat *st)
 {
-	node_stat(fs, node_id(KIND_PLAIN, file->serial),
-		  file->is_link ? CLASS_LINK : CLASS_WRITABLE, file->size, file->mtime_ns, st);
+	node_stat(fs, node_id(KIND_PLAIN, file->serial), class_of(file), file->size, file->mtime_ns,
+		  st);
 	st->st_uid = file->uid;
 }
 

@@ -108,7 +108,7 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/backups", web_post_backup, HTTP_BACKUP },
 	{ "GET", "/web/changes?limit|before", web_get_changes, HTTP_LISTS | HTTP_BACKUP },
 	{ "POST", "/web/undo?change|allow", web_post_undo, HTTP_CHANGES },
-	{ "GET", "/web/backup?name", web_get_backup, HTTP_BACKUP | HTTP_SELECTS },
+	{ "GET", "/web/backup?name", web_get_backup, HTTP_SELECTS },
 	{ "GET", "/web/{file}?*", web_get_file },
 	{ "POST", "/web/batch?add|edit|allow|" PIN, web_post_batch, HTTP_CHANGES | HTTP_PIN,
 	  .begin = web_begin_batch, .take = web_take_batch },

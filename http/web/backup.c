@@ -15,6 +15,7 @@
 #include "cluster/import/import.h"
 #include "cluster/safety/backup.h"
 #include "cluster/safety/complete.h"
+#include "cluster/safety/rights.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/export.h"
@@ -249,7 +250,7 @@ static bool web_may_dump(struct http_request *rq)
 void web_get_backup(struct http_request *rq)
 {
 	const char *name = http_query_get(&rq->query, "name");
-	int fd = name ? web_open_backup(rq, name) : -1;
+	int fd = name && http_permit(rq, RIGHT_BACKUP) ? web_open_backup(rq, name) : -1;
 	struct web_dump *dump = name || !web_may_dump(rq) ? NULL : web_dump_new(rq, -1);
 
 	if (fd >= 0)

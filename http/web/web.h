@@ -249,7 +249,8 @@ void web_get_backups(struct http_request *rq);
 void web_post_backup(struct http_request *rq);
 
 /* Handles GET /web/backup: sends a dump. With the parameter "name", it sends the file of that name
- * in backups/. Without the parameter, it sends a new dump of the current pinset. */
+ * in backups/. Without the parameter, it sends a new dump of the current pinset, for which the
+ * right to read is enough. */
 void web_get_backup(struct http_request *rq);
 
 /*

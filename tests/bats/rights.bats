@@ -107,7 +107,7 @@ http() { verdict "$(request "$who" "$@")"; }
 	local keepers='yes yes no no yes no'
 	local only_owner='yes yes no no no no'
 	local gone=12D3KooWFXzr1PQ6Uyv6DGVs67ZZN8DkRrceemyKFwEsWjswM3cR
-	local pin=$M/pins/$cid.json dump=$BATS_FILE_TMPDIR/dump wrong=0
+	local pin=$M/pins/$cid.json dump=$BATS_FILE_TMPDIR/dump wrong=0 saved
 	pinfs_start "$M" "$C" -o "$options"
 	person owner touch "$pin"
 	person owner cat "$M/state/export" >"$dump"
@@ -133,8 +133,11 @@ http() { verdict "$(request "$who" "$@")"; }
 	row 'status 404 no no no no no' 'freeing space by HTTP' http POST restapi '/web/free?name=none'
 	row "$writers" 'a scrub in the mount' file sh -c ": >>'$M/ipfs/scrub'"
 
-	row "$keepers" 'a dump in the mount' file cat "$M/state/export"
-	row "$keepers" 'a dump by HTTP' http GET restapi /web/backup
+	row "$readers" 'the dump in the mount' file cat "$M/state/export"
+	row "$readers" 'the dump by HTTP' http GET restapi /web/backup
+	saved=$(person owner curl -s -X POST "$(api_url)/web/backups" | jq -er .name)
+	row "$keepers" 'a saved dump in the mount' file cat "$M/backups/$saved"
+	row "$keepers" 'a saved dump by HTTP' http GET restapi "/web/backup?name=$saved"
 	row "$keepers" 'backups in the mount' file ls "$M/backups"
 	row "$keepers" 'backups by HTTP' http GET restapi /web/backups
 	row "$keepers" 'the audit in the mount' file cat "$M/audit"

@@ -45,7 +45,8 @@ TEST(others_are_told_who_may_and_which_option_opens_it)
 			 "user 7 may not change pins: only user 1000 may; the mount option "
 			 "-o write=GROUP allows a group");
 	assert_explained(&shared, RIGHT_BACKUP, 7, OWNERS,
-			 "user 7 may not use state/, backups/ and audit: only user 1000 may; the "
+			 "user 7 may not use backups/, audit, or state/ except state/export: "
+			 "only user 1000 may; the "
 			 "mount option -o backup=GROUP allows a group");
 }
 
@@ -83,7 +84,8 @@ TEST(a_group_is_told_what_it_has_not)
 {
 	assert_explained(&grouped, RIGHT_WRITE, 7, WRITERS, "");
 	assert_explained(&grouped, RIGHT_BACKUP, 7, WRITERS,
-			 "user 7 may not use state/, backups/ and audit: only user 1000 and group "
+			 "user 7 may not use backups/, audit, or state/ except state/export: "
+			 "only user 1000 and group "
 			 "5003 (mount option -o backup) may");
 	assert_explained(&grouped, RIGHT_BACKUP, 7, BACKUP, "");
 	assert_explained(&grouped, RIGHT_WRITE, 7, BACKUP,
