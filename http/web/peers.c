@@ -26,8 +26,8 @@ static void note_program(void *entry, const struct member *member)
 	json_object_set_new(entry, "other_program", json_boolean(member_runs_another(member)));
 }
 
-/* Adds the start of the member's last complete scrub, or "" if it has had none. The pings of other
- * programs and of earlier releases lack that time. */
+/* Adds the start of the member's last complete scrub, or "" if it has had none. The pings of
+ * ipfs-cluster-service lack that time. */
 static void note_check(void *entry, const struct metric *metric)
 {
 	json_t *ping = json_loadb(metric->value, metric->value_len, 0, NULL);
