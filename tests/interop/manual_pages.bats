@@ -95,8 +95,8 @@ lacks_pin() {
 	type_until 'service add'
 	fill_in TOKEN "$(jq -r .token <<<"$printed")"
 	type_until 'remote rm'
-	grep -x "$cid.pinned.photos" <<<"$printed"
-	pin_has "$cid" '.name == "photos"'
+	grep -x "$cid.pinned.holiday" <<<"$printed"
+	pin_has "$cid" '.name == "holiday"'
 	type_rest
 	lacks_pin "$cid"
 }
