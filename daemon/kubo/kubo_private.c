@@ -8,6 +8,7 @@
 #include "daemon/kubo/kubo_socket.h"
 #include "daemon/probe.h"
 #include "ipfs/kubo_disk.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 #define PASSWORD_SECTION "\"Give Kubo a password\" in SECURITY.md"
@@ -16,6 +17,7 @@
 /* The ways to the content that are still open. */
 struct openings {
 	bool network, gateway, port;
+	bool proxy; /* After a takeover, the IPFS proxy admits all accounts. */
 };
 
 /* Writes the command of Kubo, with the variable that makes it use @repository if it needs that. */
@@ -55,6 +57,7 @@ static void print_steps(const struct config *config, const struct kubo_access *a
 {
 	const struct path *repository = &access->repository.path;
 	char ipfs[IPFS_COMMAND_MAX], folder[QUOTE_WORD_MAX], key[QUOTE_WORD_MAX];
+	char option[CONFIG_OPTION_MAX];
 
 	format_ipfs(repository, ipfs);
 	quote_shell(repository->s, folder, sizeof(folder));
@@ -63,6 +66,10 @@ static void print_steps(const struct config *config, const struct kubo_access *a
 		    repository->s);
 	if (open->network)
 		puts("A private Kubo leaves the public IPFS network, with all of its content.");
+	if (open->proxy)
+		puts(
+		    "HTTP clients of other accounts and machines will need a password, because the "
+		    "IPFS proxy would give them all files.");
 	puts("Stop pinfs and Kubo, run all of these commands, and start both again:");
 	quote_print(stdout, "    chmod 700 %s", folder);
 	if (open->network) {
@@ -74,6 +81,9 @@ static void print_steps(const struct config *config, const struct kubo_access *a
 	}
 	if (open->gateway)
 		quote_print(stdout, "    %s config --json Addresses.Gateway '[]'", ipfs);
+	if (open->proxy)
+		quote_print(stdout, "    %s --init --http-rights mount%s", program_command(),
+			    config_option(config->folder, option));
 	if (open->port)
 		print_port_steps(config, access, ipfs);
 }
@@ -106,6 +116,7 @@ static bool advise(struct config *config)
 	situation.is_local = kubo_local_port(&config->kubo.node_multiaddress).number != 0 ||
 			     multiaddr_first(&config->kubo.node_multiaddress) == MULTIADDR_UNIX;
 	open.port = config->fs.owner_only && kubo_socket_is_open(config, &access);
+	open.proxy = config->ipfsproxy.enabled && !*config->fs.http_rights;
 	kubo_socket_resolve(config, &socket);
 	probe_kubo(&config->kubo, &kubo);
 	if (!repository->exists || !kubo_rules_is_of_peer(&situation, kubo.id)) {
@@ -118,7 +129,7 @@ static bool advise(struct config *config)
 	/* The running Kubo has only a key that is older than its start. */
 	if (!open.network && repository->runs)
 		key = swarm_key_read(repository->path.s, kubo_disk_started_ns(&repository->path));
-	if (open.network || open.gateway || open.port) {
+	if (open.network || open.gateway || open.port || open.proxy) {
 		print_steps(config, &access, &open);
 		return false;
 	}

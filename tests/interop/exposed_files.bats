@@ -65,9 +65,10 @@ page_reads() {
 	on 1 curl -sf -m 20 "http://127.0.0.1:8080/ipfs/$1/return" | grep -x income
 }
 
+# account_reads CID [PORT]
 account_reads() {
 	on 1 setpriv --reuid other --regid other --clear-groups curl -sf -m 20 -X POST \
-		"http://127.0.0.1:5001/api/v0/cat?arg=$1/return" | grep -x income
+		"http://127.0.0.1:${2:-5001}/api/v0/cat?arg=$1/return" | grep -x income
 }
 
 @test "a Kubo of ipfs init gets no files until the user chooses, and the steps for private keep all readers out" {
@@ -117,6 +118,24 @@ account_reads() {
 	kill -KILL "$(pgrep -x -P "$(pid_of "$(home alice)")" ipfs)"
 	wait_for 60 grep "^Kubo has crashed" "$(terminal alice)"
 	wait_for 60 at alice "$write_tax"
+}
+
+@test "after a takeover, the steps for private also close the IPFS proxy to other accounts" {
+	local cid
+	skip_without_go
+	at alice "ipfs init; $peers_bin/ipfs-cluster-service init"
+	start alice ./run ''
+	at alice "./run --public; $write_tax"
+	cid=$(tax_cid alice)
+	account_reads "$cid" 9095
+	run -1 at alice './run --private'
+	stop alice
+	at alice "$(sed -n 's/^    //p' <<<"$output")"
+	start alice ./run ''
+	prints alice "curl -sf -X POST '127.0.0.1:9095/api/v0/cat?arg=$cid/return'" income
+	fails account_reads "$cid" 9095
+	fails account_reads "$cid"
+	fails page_reads "$cid"
 }
 
 @test "without a choice, existing folders can be read, removed and freed, but not extended or restored" {
