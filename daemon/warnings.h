@@ -2,8 +2,8 @@
  * Finds unsafe settings that do not prevent a start. pinfs logs a warning for each one at startup,
  * and prints the same warnings with --check.
  *
- * The warnings are left out of the mount's file health/problems on purpose. If they were listed
- * there, a release of pinfs that adds a warning would raise an alarm on peers that work as before.
+ * The warnings are left out of the mount's file health/problems, because an operator can intend
+ * these settings.
  *
  * Call warnings_each on the main thread.
  */

@@ -233,8 +233,8 @@ static int load_file(const char *folder, const struct conf_source *src, struct c
 	return r;
 }
 
-/* Expands "~" and "$HOME". Earlier versions did not, and created folders of these names in the
- * configuration folder: such a folder is used where only that has @content. */
+/* Expands "~" and "$HOME". Stored data can be in a folder of such a name in the configuration
+ * folder, where an early build has put it: that folder is used if only it has @content. */
 static int expand(const char *folder, const char *content, char **path, struct err *e)
 {
 	char *expanded;

@@ -126,7 +126,7 @@ lacks_pin() {
 	pin_has $one '.name == "site"'
 	lacks_pin $two
 
-	section_open $page batch ' cids.txt' ' ~/cids.txt'
+	section_open $page batch
 	type_next
 	pin_has $two '.expire_at < "2000"'
 	at alice "touch pins/$broken.json"
@@ -146,7 +146,7 @@ lacks_pin() {
 	type_rest
 	pin_has $one '.name == "packed"'
 
-	section_open $page state/import ' backup.json' ' ~/backup.json'
+	section_open $page state/import
 	type_next
 	at alice "rm pins/$one.json"
 	type_rest
