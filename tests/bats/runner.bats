@@ -50,7 +50,15 @@ tests() {
 	ran=$(sort "$S/ran" | paste -sd ' ')
 }
 
-@test "./test --release continues with the parts that have not passed, while the sources stay the same" {
+# commit_all: commits the project, and prints the short ID of the commit.
+commit_all() {
+	git init -q
+	git add test tests packages
+	git -c user.name=test -c user.email=test@pinfs.invalid commit -qm test
+	git rev-parse --short HEAD
+}
+
+@test "./test --release continues with the parts that have not passed, until build-parts/ is deleted" {
 	once first 'echo "ok 2 it flies # skip there are no wings"'
 	once second 'echo "not ok 1 it works"; exit 1'
 	tests 1 "4 passed, 1 failed" --release
@@ -58,12 +66,12 @@ tests() {
 	[ "$ran" = second ]
 	[[ $output == *"skipped: it flies: there are no wings"* ]]
 
-	stage "another file, another seed, or --all runs everything again"
+	stage "--all uses no kept result"
 	tests 0 "3 passed, 0 failed" --all
 	[ "$ran" = "first second" ]
-	PINFS_SEED=another tests 0 "5 passed, 0 failed" --release
-	[ "$ran" = "first second smoke" ]
-	echo >>tests/bats/first.bats
+
+	stage "without build-parts/, everything runs again"
+	rm -r build-parts
 	tests 0 "5 passed, 0 failed" --release
 	[ "$ran" = "first second smoke" ]
 }
@@ -78,13 +86,25 @@ tests() {
 	[ "$ran" = smoke ]
 }
 
-@test "./test --release fails if the sources change while it runs, and keeps no later result" {
-	once smoke 'touch new.c'
-	tests 1 "5 passed, 1 failed" --release
-	[[ $output == *"the sources have changed"* ]]
-	rm new.c
+@test "./test --release keeps its results after a repair, and names the commit of each" {
+	local candidate repair
+	command -v git >/dev/null || skip "git is not installed"
+	candidate=$(commit_all)
+	once second 'echo "not ok 1 it works"; exit 1'
+	tests 1 "4 passed, 1 failed" --release
+	echo >>tests/bats/second.bats
+	repair=$(commit_all)
 	tests 0 "5 passed, 0 failed" --release
-	[ "$ran" = smoke ]
+	[ "$ran" = second ]
+	grep "first.bats .*(in an earlier run, on $candidate)" <<<"$output"
+	grep -x " *4 $candidate" <<<"$output"
+	grep -x " *1 $repair" <<<"$output"
+
+	stage "a result of changed files is marked"
+	rm -r build-parts
+	echo >>tests/bats/second.bats
+	tests 0 "5 passed, 0 failed" --release
+	grep -x " *5 $repair-dirty" <<<"$output"
 }
 
 @test "a test that passes only when it is repeated fails ./test --release, but not ./test --all" {
