@@ -152,6 +152,15 @@ commit_all() {
 	grep -e -Dwerror=true build-asan/options
 }
 
+@test "no more journeys run on tsan at a time than there are cores" {
+	local name
+	stand_in "$S/bin/nproc" 'echo 1'
+	for name in first second; do
+		once "$name" 'mkdir "$S/core" || exit 1; timeout 1 tail -f /dev/null; rmdir "$S/core"'
+	done
+	tests 0 "2 passed, 0 failed" --build tsan bats
+}
+
 @test "a simulation that fails beside the journeys fails the run" {
 	echo '[[ $* != *--no-rebuild*"--suite sim" ]]' >>"$S/bin/meson"
 	tests 1 "3 passed, 1 failed" --all
