@@ -125,3 +125,7 @@ restores_its_listing() {
 @test "the archive of release 9f3f00cb passes a check, and each snapshot restores exactly its listing" {
 	restores_its_listing 9f3f00cb
 }
+
+@test "the archive of release c70519e6 passes a check, and each snapshot restores exactly its listing" {
+	restores_its_listing c70519e6
+}

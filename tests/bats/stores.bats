@@ -106,7 +106,7 @@ stores_converted() {
 
 @test "files/ of an earlier version opens with its versions and its unstored changes, which are then stored" {
 	local release
-	for release in 8444df97 87ba3579 d61bf9fc 32364e88 9f3f00cb; do
+	for release in 8444df97 87ba3579 d61bf9fc 32364e88 9f3f00cb c70519e6; do
 		stage "release $release"
 		unpack_files "$release"
 		pinfs_start "$M" "$peer"
