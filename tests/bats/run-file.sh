@@ -110,8 +110,7 @@ if accounts_make; then
 	show_project
 	[ "$as" = root ] || becoming user
 fi
-# The examples of the releases always use the jq that users have.
-if [[ -n ${JOURNEY_QUICK_JQ:-} && -x $here/../peers/bin/jq/bin/jq && $file != */releases/* ]]; then
+if [[ -n ${JOURNEY_QUICK_JQ:-} && -x $here/../peers/bin/jq/bin/jq ]]; then
 	PATH=${file%/*/*}/peers/bin/jq/bin:$PATH
 fi
 # shellcheck source=tests/bats/lib/stacks.bash

@@ -7,6 +7,5 @@ need python3
 
 bad=0
 tests/lint/kinds.py || bad=1
-# The journeys of earlier releases name the pages of those releases.
-project_files '*' | grep -vE '^tests/(releases|stores|vectors|fuzz/corpus)/' | python3 tests/lint/docs.py || bad=1
+project_files '*' | grep -vE '^tests/(stores|vectors|fuzz/corpus)/' | python3 tests/lint/docs.py || bad=1
 exit "$bad"
