@@ -152,13 +152,13 @@ saves_to() {
 	umount "$BATS_TEST_TMPDIR/disk"
 }
 
-# two_peers CONSENSUS [PROGRAM OF THE OTHER PEER]
+# two_peers CONSENSUS
 two_peers() {
 	local address
 	peer_with "$1" 5
 	address=$(jq -r '.cluster.listen_multiaddress[0]' "$C/service.json")/p2p/$(jq -r .id "$C/identity.json")
 	CLUSTER_SECRET=$(jq -r .cluster.secret "$C/service.json") pinfs_init "$other.cfg" --consensus "$1"
-	PINFS=${2:-$PINFS} pinfs_start "$other" "$other.cfg" --bootstrap "$address"
+	pinfs_start "$other" "$other.cfg" --bootstrap "$address"
 	wait_for 30 pins_same "$exported" "$other"
 	wait_for 20 is_ready "$other"
 }
@@ -194,73 +194,63 @@ restores_from_peer() {
 	restores_from_peer raft
 }
 
-@test "--export restores a damaged name in a store of the last release" {
-	skip_without_release d61bf9fc
-	PINFS=$(release_program d61bf9fc) peer_with crdt 5
-	pinfs_stop "$M"
+@test "in raft mode, a lost pin is reported until a member can send it, and store-copy is set aside" {
+	skip_without_raft
+	timers store_copy_pause=1s
+	two_peers raft
+	pinfs_stop "$other"
+	lose_victim
+	wait_for 20 reports_damage
+	wait_for 30 test -e "$C/store-copy.old.0/data.mdb"
+	pinfs_start "$other" "$other.cfg"
+	wait_for 60 pins_same "$exported"
+	wait_for 10 fails reports_damage
+}
+
+# unpack ARCHIVE: makes this folder of tests/stores that of the peer.
+unpack() {
+	rm -rf "$C"
+	mkdir "$C"
+	zstd -dcq "$1" | tar -C "$C" --strip-components=1 -xf -
+	config_local "$C"
+}
+
+# unpack_without_checksums CONSENSUS: does so with a folder of 0.2.0, whose rows have no checksums.
+unpack_without_checksums() {
+	local store=$project/tests/stores/schema3-d61bf9fc
+	unpack "$store/$1.tar.zst"
+	exported=$store/$1.export.json
+	victim=$(grep -F '"name":"pin-10"' "$exported" | cids)
+}
+
+@test "--export restores a damaged name in a row without checksums" {
+	unpack_without_checksums crdt
 	flip name
 	timeout 60 "$PINFS" --export "$C" | cmp "$exported" -
 }
 
-@test "in raft mode, a pin that no member can send is changed on another member, and store-copy is set aside" {
-	skip_without_raft
-	skip_without_release d61bf9fc
-	timers store_copy_pause=1s
-	two_peers raft "$(release_program d61bf9fc)"
-	lose_victim
-	wait_for 20 reports_damage
-	wait_for 30 test -e "$C/store-copy.old.0/data.mdb"
-	fails tee "$M/pins/$victim.json" <<<'{"name":"here"}'
-	grep -q "Change it on another member" "$M/why"
-	echo pinset_damaged >"$M/health/dismiss"
-	fails reports_damage
-	echo '{"name":"there"}' >"$other/pins/$victim.json"
-	wait_for 20 grep -q there "$M/state/export"
-}
-
-# survives_downgrade CONSENSUS COMMIT
-survives_downgrade() {
-	skip_without_release "$2"
-	rm -rf "$C" "$M.log"
-	peer_with "$1" 40
-	pinfs_kill9 "$M" # The earlier release then verifies the whole store.
-	PINFS=$(release_program "$2") pinfs_start "$M" "$C"
-	wait_for 20 pins_same "$exported"
-	wait_for 20 touch "$M/pins/$(cid_of new).json"
-	echo '{"name":"pinned again","expire_at":"2099-01-01T00:00:00Z"}' >"$M/pins/$victim.json"
-	rm "$M/pins/$(cid_of pin4).json"
-	cat "$M/state/export" >"$exported.later"
-	pinfs_stop "$M"
-	check_says '^ok  *pinset'
+# protects_old_rows CONSENSUS
+protects_old_rows() {
+	unpack_without_checksums "$1"
+	rm -f "$M.log"
 	pinfs_start "$M" "$C"
-	wait_for 20 is_ready
+	wait_for 20 pins_same "$exported"
 	fails grep damaged "$M.log"
 	flip name
-	wait_for 20 pins_same "$exported.later"
+	wait_for 20 pins_same "$exported"
 	wait_for 10 grep -q "pin $victim was restored" "$M.log"
 	pinfs_stop "$M"
 }
 
-@test "pins that the last release has changed after a downgrade are no damage, and are protected" {
-	survives_downgrade crdt d61bf9fc
-	! has_raft || survives_downgrade raft d61bf9fc
-}
-
-# bats test_tags=extended
-@test "pins that older releases have changed after a downgrade are no damage, and are protected" {
-	for release in 87ba3579 8444df97; do
-		survives_downgrade crdt "$release"
-		! has_raft || survives_downgrade raft "$release"
-	done
+@test "rows without checksums are no damage, and are protected after a start" {
+	protects_old_rows crdt
+	! has_raft || protects_old_rows raft
 }
 
 @test "no recorded store of an earlier release has a damaged pin" {
 	for archive in "$project"/tests/stores/schema*/*.tar.zst; do
 		[[ $archive != *raft* ]] || has_raft || continue
-		rm -rf "$C"
-		mkdir "$C"
-		zstd -dcq "$archive" | tar -C "$C" --strip-components=1 -xf -
-		config_local "$C"
+		unpack "$archive"
 		check_says '^ok  *pinset'
 	done
 }

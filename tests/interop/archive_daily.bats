@@ -228,15 +228,31 @@ relink() {
 	wait_for 20 is_done
 }
 
-@test "the plan and the archive of 0.4.0 continue, and 0.4.0 can use them again" {
-	local day releases
-	skip_without_release 9f3f00cb
-	releases=("$(troubled "$(release_program 9f3f00cb)")" "$program")
-	for day in 0 1 2 3 4; do
+# continues_plan COMMIT: checks that the daily backups of that release, which has made them on two days, go on.
+continues_plan() {
+	local day first
+	zstd -dcq "$project/tests/stores/schema3-$1/daily.tzst" | tar --warning=no-timestamp -xf -
+	rm -r "$A" "$C"
+	mkdir "$A"
+	mv peer "$C"
+	config_local "$C"
+	jq -c --arg path "$A" '.archives[0].path = $path' "$C/daily-archives" >plan
+	cp plan "$C/daily-archives"
+	kubo_add daily
+	first=$(basename "$(archive_snapshots archive | head -n 1)")
+	noon=$(($(date -ud "${first%T*} 12:00" +%s) - EPOCHSECONDS))
+
+	stage "without its disk, the plan knows the last backup"
+	set_day 1 600
+	start
+	wait_for 20 daily_says "last complete backup: $today"
+	pinfs_stop "$M"
+
+	stage "the disk gets further snapshots"
+	mv -T archive "$A"
+	for day in 2 3; do
 		set_day "$day"
-		program=${releases[day % 2]} start
-		write_note "$(seq 5000) $day"
-		[ "$day" != 0 ] || archive_do daily "$A"
+		start
 		wait_for 30 is_done
 		daily_says "last complete backup: $today"
 		daily_says "snapshots: $((day + 1))$"
@@ -245,6 +261,14 @@ relink() {
 		is_calm
 		pinfs_stop "$M"
 	done
+}
+
+@test "the plan and the archive of the daily backups of 0.4.0 continue" {
+	continues_plan 9f3f00cb
+}
+
+@test "the plan and the archive of the daily backups of 0.5.0 continue" {
+	continues_plan c70519e6
 }
 
 @test "damage stays reported after a restart and a save, until a check or a prune passes" {

@@ -1,13 +1,15 @@
 #!/usr/bin/env bats
-# A peer whose copies have holes goes back to release 0.2.0, and is upgraded again. It has a real Kubo.
+# The folder of a peer whose copies have holes, and in which release 0.2.0 has run last, opens with its real Kubo.
+# tests/stores/README.md describes the recording.
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
-# bats file_tags=root,extended
+# bats file_tags=root
 load ../bats/lib/common
 load ../bats/lib/archive
 load lib/hosts
 load lib/merge
 load lib/healing
 load lib/restoring
+load lib/trouble
 
 members=(1)
 
@@ -19,21 +21,11 @@ setup_file() {
 }
 
 setup() {
-	skip_without_release d61bf9fc
 	restoring_setup
 }
 
 teardown() {
 	restoring_log
-}
-
-# write_files PATH...: writes these files to $D/files, and to the log of files/.
-write_files() {
-	local path
-	for path in "$@"; do
-		noise "$D/files/$path" 1000
-		dd if="$D/files/$path" of="$F1/$path" conv=fsync status=none
-	done
 }
 
 # are_framed CID...: whether frames have replaced Kubo's pins of these copies.
@@ -46,51 +38,13 @@ has_no_frames() {
 	! pins_in_kubo 1 | grep ^bafyrei
 }
 
-@test "a downgrade with holes, frames, records and unstored changes loses nothing, also in a collection" {
-	local name hole photos mended thesis pin time
-	holders_start
-	noise "$D/film" 300000
-	for name in photos mended thesis; do
-		mkdir "$F1/$name"
-		cp "$D/film" "$F1/$name/"
-		write_files "$name/first"
-	done
-	photos=$(store photos) mended=$(store mended) thesis=$(store thesis)
-	noise "$D/tree/lost" 1000
-	noise "$D/tree/kept" 1000
-	pin=$(ipfs_on 1 add -rQ --cid-version 1 --pin=false "$D/tree")
-	touch "$M/pins/$pin.json"
-	await_copies "$photos" "$mended" "$thesis" "$pin"
-	hole=$(ipfs_on 1 refs "$photos/film" | tail -n 1)
-	kubo_on 1 "block/get?arg=$hole" >"$D/block"
-	lose_blocks "$hole" "$(block_at "$pin/lost")"
-	wait_for 60 are_framed "$photos" "$mended" "$thesis" "$pin"
-
-	stage "one version has never been whole, one has only its record, and one is only in the log"
-	write_files photos/second
-	photos=$(store photos)
-	wait_for 30 are_framed "$photos"
-	time=$(date -u +%FT%T.%3NZ)
-	rm "$M/pins/$thesis.json"
-	wait_for 30 fails test -e "$F1/thesis"
-	write_files photos/logged mended/logged
-	pinfs_kill9 "$M"
-
-	stage "the release works, and collects garbage"
-	PINFS=$(release_program d61bf9fc) holders_start
-	write_files photos/third mended/third
-	rm "$F1/mended/film"
-	store mended
-	wait_for 30 grep '^photos: stored' "$M/status/files"
-	garbage=$(kubo_add 1 garbage)
-	# A collection that the owner requests from pinfs would end the record.
-	kubo_on 1 repo/gc
-	fails has_blocks 1 "$garbage"
-	write_files photos/last
-	pinfs_kill9 "$M"
-
-	stage "after the upgrade, only the lost files are missing"
-	holders_start
+@test "a folder with holes, frames, records and unstored changes, in which 0.2.0 has run, lacks only the lost files" {
+	local photos pin time
+	holders_unpack schema3-d61bf9fc/holes.tzst
+	D=$D/expected
+	pin=$(<"$D/pin") time=$(<"$D/time")
+	disturb 1 $((60 - since_recording)) 0
+	PINFS=$(troubled) holders_start
 	photos=$(store photos)
 	wait_for 30 has_holes 1 "$photos" film
 	wait_for 30 are_framed "$photos"

@@ -28,10 +28,13 @@ teardown() {
 	healing_log
 }
 
-# set_clocks DAYS DAYS: advances the dates of both hosts, and the times since their boots.
+# set_clocks DAYS DAYS: advances the dates of both hosts, and the times since their boots. With a recording, the dates
+# count from its time.
 set_clocks() {
-	disturb 1 $(($1 * DAY)) 0 $(($2 * DAY))
-	disturb 2 $(($1 * DAY)) 0 $(($2 * DAY))
+	local n
+	for n in 1 2; do
+		disturb "$n" $(($1 * DAY - ${since_recording:-0})) 0 $(($2 * DAY))
+	done
 }
 
 stop_both() {
@@ -72,10 +75,9 @@ ends_record() {
 }
 
 @test "a record of release 0.2.0 survives a start with a wrong date, and ends after a week of suspension" {
-	skip_without_release d61bf9fc
-	PINFS=$(release_program d61bf9fc) cluster_start
-	leave_only_a_record
-	stop_both
+	holders_unpack schema3-d61bf9fc/record.tzst
+	cid=$(pins_in_kubo 1)
+	kubo_pins 1 "$cid"
 	set_clocks 365 0
 	PINFS=$program cluster_start
 	share notes text:first

@@ -45,6 +45,22 @@ kubo_end() {
 	rm "$(repository "$1").pid"
 }
 
+# holders_unpack FILE: replaces the stopped peers in $members, and their Kubos, by those of this recording in tests/stores.
+# Its other files are then in the folder of the test. Sets $since_recording to the seconds since it was made.
+holders_unpack() {
+	local n at=$BATS_TEST_TMPDIR
+	zstd -dcq "$project/tests/stores/$1" | tar -C "$at" -xf -
+	# shellcheck disable=SC2034 # for the tests
+	since_recording=$((EPOCHSECONDS - $(stat -c %Y "$at/peer1/lmdb/data.mdb")))
+	for n in "${members[@]}"; do
+		kubo_end "$n"
+		rm -r "$(cfg "$n")" "$(repository "$n")"
+		mv "$at/peer$n" "$(cfg "$n")"
+		mv "$at/kubo$n" "$(repository "$n")"
+		host_kubo "$n"
+	done
+}
+
 # --- content -----------------------------------------------------------------------------
 
 # noise FILE BYTES: writes bytes that depend only on the name of the test and on the path below files/ or the test's
