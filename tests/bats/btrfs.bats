@@ -183,8 +183,8 @@ second_peer() {
 
 @test "on btrfs, no second process can use the store of a running peer, and each release can after a kill" {
 	local old before
-	skip_without_release "$(<"$project/tests/peers/latest-release")"
-	old=$(release_program "$(<"$project/tests/peers/latest-release")")
+	skip_without_release
+	old=$(release_program)
 	shm_mount size=1m,mode=1777
 	home_on btrfs 400M
 	user 'pinfs --init; IPFS_CLUSTER_PATH=~/second pinfs --init'

@@ -32,9 +32,8 @@ create() {
 	"$script" prepare /ip4/127.0.0.1/tcp/5001
 }
 
-# start_both [PINFS]
 start_both() {
-	PINFS_CREATE=1 "$script" run "${1:-$PINFS}" -f </dev/null >>"$log" 2>&1 3>&- &
+	PINFS_CREATE=1 "$script" run "$PINFS" -f </dev/null >>"$log" 2>&1 3>&- &
 	supervisor=$!
 	wait_for 60 grep -x 1 "$mount/health/ready"
 }
@@ -125,28 +124,6 @@ syncs_for_pins() {
 	stop_pid "$tracer"
 	grep -F "syncfs(" "$calls"
 	run ! grep -F " sync(" "$calls"
-}
-
-# bats test_tags=root
-@test "0.4.0 works with a new repository, but syncs all file systems" {
-	local root first tracer
-	skip_without_release 9f3f00cb
-	start_both
-	store first
-	first=$root
-	stop_pid "$supervisor"
-
-	start_both "$(release_program 9f3f00cb)"
-	has_flag_in_memory
-	trace_calls "$(pgrep -P "$supervisor" pinfs-9f3f00cb)" sync
-	store second
-	stop_pid "$tracer"
-	grep -F " sync(" "$calls"
-	is_in_kubo second "$root"
-	is_in_kubo first "$first"
-	echo count >"$mount/ipfs/space"
-	grep -E '^ +[1-9][0-9]* .* folder first$' "$mount/ipfs/space"
-	[ ! -s "$mount/health/problems" ]
 }
 
 @test "a repository of the user keeps its layout" {

@@ -20,11 +20,11 @@ restore() {
 	pinfs_stop "$M"
 }
 
-@test "random pins get the same dump, names and history as with pinfs 0.2.0" {
-	skip_without_release d61bf9fc
+@test "random pins get the same dump, names and history as with the latest release" {
+	skip_without_release
 	cd "$BATS_TEST_TMPDIR"
 	python3 "$project/tests/bats/lib/random-pins.py" 20000 >unsorted
-	PINFS=$(release_program d61bf9fc) restore unsorted release
+	PINFS=$(release_program) restore unsorted release
 	[ "$(wc -l <release/dump)" -gt 19000 ]
 	restore unsorted ours
 	diff -rq release ours

@@ -92,9 +92,8 @@ loses_kubo_and_pins() {
 
 # bats test_tags=extended
 @test "such a copy does not count on a peer of the latest release either" {
-	commit=$(<"$project/tests/peers/latest-release")
-	skip_without_release "$commit"
-	loses_kubo_and_pins "$(release_program "$commit")"
+	skip_without_release
+	loses_kubo_and_pins "$(release_program)"
 }
 
 # bats test_tags=extended

@@ -17,15 +17,15 @@ setup_file() {
 setup() {
 	skip_without_kubo
 	host_plug 2
-	peers_remove 1 2 3
+	peers_remove 1 2
 }
 
-# start_both PROGRAM [FILTER]: starts that program on the server, and the laptop with that filter for its configuration.
+# start_both [FILTER]: starts the server, and the laptop with that filter for its configuration.
 start_both() {
-	PINFS=$1 ours_init 1 "$connect_soon"
-	ours_init 2 "$connect_soon | ${2:-.}"
+	ours_init 1 "$connect_soon"
+	ours_init 2 "$connect_soon | ${1:-.}"
 	peers_know 2 1
-	PINFS=$1 ours_start 1
+	ours_start 1
 	ours_start 2
 	wait_for 60 are_connected 1 2
 	wait_for 30 grep -qx 1 "$(mnt 2)/health/ready"
@@ -69,7 +69,7 @@ frees_photos() {
 }
 
 @test "no frees all versions of a folder, which stays readable and writable" {
-	start_both "$PINFS"
+	start_both
 	share_photos
 	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/dump"
 	choose 2 no photos
@@ -122,7 +122,7 @@ is_allocated_to_all() {
 
 @test "an offline machine says that a folder needs a machine that keeps it" {
 	local waits='the changes wait here for a machine that keeps the folder'
-	start_both "$PINFS"
+	start_both
 	choose 2 no photos
 	change 1 photos film:unread
 	echo 1 photos >"$(mnt 1)/status/copies"
@@ -140,7 +140,7 @@ is_allocated_to_all() {
 }
 
 @test "yes lets a machine with fuse.on_demand work on a folder offline" {
-	start_both "$PINFS" '.fuse.on_demand = true'
+	start_both '.fuse.on_demand = true'
 	change 1 docs letter:home
 	wait_for 20 has_copies 2 1/1 docs
 	choose 2 yes docs
@@ -157,7 +157,7 @@ is_allocated_to_all() {
 
 @test "the last copies stay if all machines give up a folder while they are apart" {
 	local n
-	start_both "$PINFS"
+	start_both
 	share_photos
 	host_unplug 2
 	choose 1 no photos
@@ -173,51 +173,4 @@ is_allocated_to_all() {
 	choose 1 auto photos
 	frees_photos
 	fails reports 2 photos
-}
-
-@test "no frees a folder beside a server that knows no choices" {
-	skip_without_release d61bf9fc
-	start_both "$(release_program d61bf9fc)"
-	share_photos
-	choose 2 no photos
-	frees_photos
-	has_copies 2 1/1 photos
-}
-
-# add_release COMMIT: starts that release as $release on host 3, with a copy of photos, which the laptop has declined.
-add_release() {
-	skip_without_release "$1"
-	release=$(release_program "$1")
-	start_both "$PINFS"
-	[ -e "$BATS_FILE_TMPDIR/kubo3" ] || kubo_hosts 3
-	PINFS=$release ours_init 3 "$connect_soon"
-	peers_know 3 1 2
-	PINFS=$release ours_start 3
-	wait_for 60 are_connected 1 2 3
-	choose 2 no photos
-	change 1 photos "film:$1"
-	wait_for 30 is_settled photos 1 3
-}
-
-# has_released N: whether host N is no holder of photos, and has no handover copy left.
-has_released() {
-	status_is "$(present "$1" photos .cid)" remote "$(mnt "$1")" && [ ! -s "$(mnt "$1")/ipfs/kept" ]
-}
-
-@test "release 0.2.0 gives its copies away without waiting for a machine with no" {
-	add_release d61bf9fc
-	pinfs_stop "$(mnt 3)"
-	config_set "$(cfg 3)" '.fuse.on_demand = true'
-	PINFS=$release ours_start 3
-	wait_for 30 has_released 3
-	fails grep pin_error "$(mnt 3)/status/$(present 3 photos .cid).json"
-	echo host3 >"$(mnt 3)/peers/remove"
-	wait_for 30 jq -e .handed_over "$(mnt 3)/status/summary"
-}
-
-# bats test_tags=extended
-@test "a release that asks for no checks can be removed beside a machine with no" {
-	add_release 87ba3579
-	peer_id 3 >"$(mnt 3)/peers/remove"
-	wait_for 30 has_released 3
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Host 3 is lost in the middle of an upload, while host 2 runs release 0.2.0. Each host has a real Kubo.
+# Host 3 is lost in the middle of an upload, while host 2 runs a Go peer, which knows no holes. Each host has a real Kubo.
 # shellcheck disable=SC2154 # what the libraries set
 # bats file_tags=root,extended
 load ../bats/lib/common
@@ -8,24 +8,26 @@ load lib/merge
 load lib/healing
 
 # shellcheck disable=SC2034 # for lib/merge
-members=(1 2 3)
+members=(1 3)
 
 setup_file() {
 	journey_begin
-	have_kubo || return 0
+	have_peers || return 0
 	kubo_hosts 1 2 3
 }
 
-@test "beside release 0.2.0, sync of an edit on top of a lost upload succeeds after pin_timeout" {
-	skip_without_kubo
-	skip_without_release d61bf9fc
-	holders_init '.ipfs_connector.ipfshttp.pin_timeout = "10s"'
-	holder_start 1
-	PINFS=$(release_program d61bf9fc) holder_start 2
-	holder_start 3
-	wait_for 60 are_connected 1 2 3
+@test "beside a Go peer, sync of an edit on top of a lost upload succeeds after pin_timeout" {
+	local cid settings='.ipfs_connector.ipfshttp.pin_timeout = "10s"'
+	skip_without_go
+	holders_init "$settings"
+	go_init 2 "$connect_soon | $settings"
+	peers_know 2 1 3
+	holders_start
+	go_start 2
+	wait_for 60 are_connected 1 3
+	wait_for 30 grep '"alive": *true' "$(mnt 1)/peers/$(peer_id 2).json"
 	share team plan:old
-	await_copies "$(store team)"
+	wait_for 60 kubo_pins 2 "$(store team)"
 	on 3 tc qdisc add dev eth0 root tbf rate 2mbit burst 32kb latency 100ms || skip "tc cannot limit a link"
 	noise "$(files 3)/team/film" 20000000
 	sync "$(files 3)/team"
@@ -36,8 +38,9 @@ setup_file() {
 	store team
 	grep ' film$' "$(mnt 1)/status/damaged"
 
-	stage "the release copies the folder again when the lost file is removed"
+	stage "the Go peer pins the folder again when the lost file is removed"
 	rm "$(files 1)/team/film"
-	wait_for 90 counts 2 "$(store team)"
-	wait_for 30 grep -x new "$(files 2)/team/note"
+	cid=$(store team)
+	wait_for 90 kubo_pins 2 "$cid"
+	[ "$(ipfs_on 2 --offline cat "$cid/note")" = new ]
 }

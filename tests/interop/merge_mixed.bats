@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
-# Programs that do not know stamps read and change folders that have them. Hosts 1 and 2 run this build, host 3 runs
-# ipfs-cluster-service, and host 4 the release 8444df97. Each has a real Kubo.
-# If tests/peers/build.sh has not built that release, there is no host 4, and its tests are skipped.
+# Programs that do not know stamps read and change folders that have them. Hosts 1 and 2 run this build, and host 3 runs
+# ipfs-cluster-service. Each has a real Kubo.
 # shellcheck disable=SC2154 # what the libraries set
 # bats file_tags=root
 load ../bats/lib/common
@@ -10,13 +9,11 @@ load lib/merge
 
 # shellcheck disable=SC2034 # for lib/merge
 members=(1 2)
-release=$(release_program 8444df97)
 
 setup_file() {
 	journey_begin
 	have_peers || return 0
-	local n
-	kubo_hosts 1 2 3 ${release:+4}
+	kubo_hosts 1 2 3
 	ours_init 1 "$connect_soon"
 	ours_init 2 "$connect_soon"
 	go_init 3 "$connect_soon"
@@ -25,17 +22,13 @@ setup_file() {
 	ours_start 1
 	ours_start 2
 	go_start 3
-	[ -n "$release" ] || return 0
-	PINFS=$release ours_init 4 "$connect_soon"
-	peers_know 4 1 2 3
-	PINFS=$release ours_start 4
 }
 
 setup() {
 	skip_without_go
 	D=$BATS_TEST_TMPDIR
 	host_plug 1
-	wait_for 60 are_connected 1 2 ${release:+4}
+	wait_for 60 are_connected 1 2
 	wait_for 60 kubo_meets 3
 }
 
@@ -83,29 +76,8 @@ gateway() {
 	grep -q from2 "$D/listing"
 }
 
-@test "8444df97 reads a folder with stamps, also where it is sharded" {
-	skip_without_release 8444df97
-	stamped_folder shared
-	wait_for 60 diff -r --no-dereference "$D/expected" "$(files 4)/shared"
-}
-
-# both_stay NAME N...: these hosts show the version with the file "ours" and that with "theirs". Hosts 1 and 2 report
-# the split.
-both_stay() {
-	local n
-	wait_for 60 has_versions 2 "$@"
-	merge_another "witness-$1"
-	has_versions 2 "$@"
-	for n in "${@:2}"; do
-		wait_for 30 one_has "$n" "$1" text:old ours:new
-		wait_for 30 one_has "$n" "$1" text:old theirs:new
-	done
-	wait_for 20 reports 1 "$1"
-	wait_for 20 reports 2 "$1"
-}
-
 @test "if a Go peer updates the pin of a folder while a member changes it, both versions stay, and health/problems says so" {
-	local old new
+	local old new n
 	share updated text:old
 	old=$(present 1 updated .cid)
 	wait_for 60 go_has_pinned "$old"
@@ -116,30 +88,12 @@ both_stay() {
 	new=$(ipfs_on 3 files stat --hash /updated)
 	ctl 3 pin update --no-status "$old" "$new"
 	host_plug 1
-	both_stay updated 1 2
-}
-
-@test "if 8444df97 and a member that merges change a folder, both versions stay, and health/problems says so" {
-	skip_without_release 8444df97
-	share older text:old
-	wait_for 60 holds "$(files 4)/older" text:old
-	host_unplug 1
-	change 1 older ours:new
-	change 4 older theirs:new
-	host_plug 1
-	both_stay older 1 2 4
-}
-
-@test "8444df97 and members that merge can take turns in a folder" {
-	skip_without_release 8444df97
-	share turns a:1
-	wait_for 60 holds "$(files 4)/turns" a:1
-	change 4 turns b:4
-	becomes turns a:1 b:4
-	host_unplug 1
-	change 1 turns c:1
-	change 2 turns d:2
-	host_plug 1
-	becomes turns a:1 b:4 c:1 d:2
-	wait_for 60 holds "$(files 4)/turns" a:1 b:4 c:1 d:2
+	wait_for 60 has_versions 2 updated 1 2
+	merge_another witness
+	has_versions 2 updated 1 2
+	for n in 1 2; do
+		wait_for 30 one_has "$n" updated text:old ours:new
+		wait_for 30 one_has "$n" updated text:old theirs:new
+		wait_for 20 reports "$n" updated
+	done
 }

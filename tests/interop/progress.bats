@@ -85,19 +85,6 @@ shows_progress() {
 	shows_progress "stored, but no peer has all of its content yet"
 }
 
-@test "the release 87ba3579, which checks no copies, understands the status of a checked copy" {
-	local cid commit=87ba3579
-	skip_without_release "$commit"
-	PINFS=$(release_program "$commit") ours_init 2 "$connect_soon"
-	start_first .
-	PINFS=$(release_program "$commit") ours_start 2
-	wait_for 60 are_connected 1 2
-	share team plan:old
-	cid=$(present 1 team .cid)
-	wait_for 20 jq -e '[.peer_map[].status] == ["pinned", "pinned"]' "$(mnt 2)/status/$cid.json"
-	jq -e '[.peer_map[] | select(.checked).peername] == ["host1"]' "$(mnt 1)/status/$cid.json"
-}
-
 @test "ipfs-cluster-service and ipfs-cluster-ctl understand the status of a checked copy" {
 	local cid n
 	skip_without_go

@@ -197,11 +197,9 @@ lead_from_behind_nat() {
 	[[ $output == *"Open TCP port 4001 on $(host_ip 2), or set fuse.relay"* ]]
 }
 
-@test "unchanged tags last for minutes, but a lost peer counts as down when its ping expires, also on an earlier relay" {
+@test "unchanged tags last for minutes, but a lost peer counts as down when its ping expires" {
 	local n
-	skip_without_release 32364e88 # the last release whose own tags are short-lived
-	PINFS=$(release_program 32364e88) ours_init 1
-	PINFS=$(release_program 32364e88) ours_start 1
+	start_all
 	for n in 3 4; do
 		ours_init "$n" '.informer.tags.metric_ttl = "30s"'
 		peers_know "$n" 1

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Brings the real peers for the tests into tests/peers/bin: Kubo as ./run does, and ipfs-cluster-service in the version
-# of go.mod, if Go is installed, and the earlier releases of pinfs that journeys need, if the git history has them.
+# of go.mod, if Go is installed, and the latest release of pinfs, if the git history has it.
 # Does nothing if they are up to date.
 #
-#   tests/peers/build.sh [kubo|releases]
+#   tests/peers/build.sh [kubo|release]
 #   tests/peers/build.sh go                     builds the Go programs faster, without inlining; benchmarks build them again
 #   tests/peers/build.sh jq                     takes a later jq than 1.6 from conda-forge, if micromamba is installed
 #   tests/peers/build.sh kubo-module VERSION    builds that Kubo from its Go module, as bin/ipfs-VERSION
@@ -91,7 +91,7 @@ compile_release() (
 	source=$(mktemp -d)
 	trap 'rm -rf "$source"' EXIT
 	git -C ../.. archive "$1" | tar -x -C "$source"
-	# Without ccache, which would only slow down the one build of each release.
+	# Without ccache, which would only slow down the one build of a release.
 	CC=gcc meson setup -Doptimization=0 -Ddebug=false -Dtests=disabled "$source/build" "$source"
 	ninja -C "$source/build" daemon/pinfs
 	install -D "$source/build/daemon/pinfs" "$2.$$"
@@ -99,19 +99,18 @@ compile_release() (
 )
 
 # A program that no longer starts has lost its libraries in an upgrade.
-releases() {
+latest_release() {
 	local commit cached
-	for commit in 8444df97 87ba3579 d61bf9fc 32364e88 "$(<latest-release)"; do
-		cached=$cache/pinfs-$commit
-		if ! "$cached" --version >/dev/null 2>&1; then
-			git cat-file -e "$commit^{commit}" 2>/dev/null || {
-				echo "skipped: the git history lacks the release $commit"
-				continue
-			}
-			compile_release "$commit" "$cached"
-		fi
-		cmp -s "$cached" "bin/pinfs-$commit" || install "$cached" bin/
-	done
+	commit=$(<latest-release)
+	cached=$cache/pinfs-$commit
+	if ! "$cached" --version >/dev/null 2>&1; then
+		git cat-file -e "$commit^{commit}" 2>/dev/null || {
+			echo "skipped: the git history lacks the release $commit"
+			return 0
+		}
+		compile_release "$commit" "$cached"
+	fi
+	cmp -s "$cached" "bin/pinfs-$commit" || install "$cached" bin/
 }
 
 case ${1:-} in
@@ -120,10 +119,10 @@ kubo-module) kubo_module "${2:?kubo-module needs a version, such as 0.42.0}" ;;
 kubo-versions) kubo_versions ;;
 go) go_flags+=' -l' go_peers ;;
 jq) quick_jq ;;
-releases) releases ;;
+release) latest_release ;;
 '')
 	kubo
 	! command -v go >/dev/null || go_peers
-	releases
+	latest_release
 	;;
 esac

@@ -633,9 +633,9 @@ have_peers() {
 	have_kubo && [ -x "$peers_bin/ipfs-cluster-service" ]
 }
 
-# release_program COMMIT: prints the path of pinfs of that release, or nothing if it is not built.
+# release_program: prints the path of pinfs of the latest release.
 release_program() {
-	[ ! -x "$peers_bin/pinfs-$1" ] || echo "$peers_bin/pinfs-$1"
+	echo "$peers_bin/pinfs-$(<"$project/tests/peers/latest-release")"
 }
 
 # has_sanitizer: whether pinfs was built with one.
@@ -663,9 +663,8 @@ skip_without_go() {
 	have_peers || skip "the real peers are not built (tests/peers/build.sh needs Go)"
 }
 
-# skip_without_release COMMIT
 skip_without_release() {
-	[ -n "$(release_program "$1")" ] || skip "the release $1 is not built (tests/peers/build.sh needs the git history)"
+	[ -x "$(release_program)" ] || skip "the latest release is not built (tests/peers/build.sh needs the git history)"
 }
 
 # go_service DIR ARGS...: runs ipfs-cluster-service with this configuration folder.
