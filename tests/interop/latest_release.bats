@@ -100,3 +100,110 @@ pins_reach_both() {
 	wait_for 60 are_connected 1 2
 	pins_reach_both
 }
+
+# write_to PATH TEXT [CONVERSION]: writes a line. Unlike a redirection, dd reports the errors of fsync and close.
+write_to() {
+	timeout $((60 * PINFS_SLOW)) dd of="$1" status=none ${3:+"conv=$3"} <<<"$2"
+}
+
+# keep_writing N: until the file $D/stop exists, adds pins and files on host N, also while its peer stops and starts.
+# Each acknowledged write gets a line in $D/pinsN or $D/filesN. Every other file is stored at once.
+keep_writing() {
+	local i name cid at
+	trap - DEBUG # bats would record a stack trace for each command
+	at=$(mnt "$1")
+	for ((i = 1; ; i++)); do
+		[ ! -e "$D/stop" ] || return 0
+		name=host$1-$i
+		cid=$(kubo_add "$1" "$name")
+		! write_to "$at/pins/$cid.json" "{\"name\":\"$name\"}" || echo "$cid $name" >>"$D/pins$1"
+		! write_to "$at/files/team/$name" "text of $name" fsync || echo "$name:text of $name" >>"$D/files$1"
+		((i % 2)) || timeout $((60 * PINFS_SLOW)) sync "$at/files/team" || true
+		poll_pause 0.5
+	done
+}
+
+# has_lines COUNT FILE
+has_lines() {
+	[ "$(wc -l <"$2")" -ge "$1" ]
+}
+
+# await_writes N...: waits until these hosts have acknowledged further pins and files, and show those of each other.
+await_writes() {
+	local n other log cid file
+	local -A before
+	for n; do
+		for log in pins files; do
+			before[$log$n]=$(wc -l <"$D/$log$n")
+		done
+	done
+	for log in "${!before[@]}"; do
+		wait_for 60 has_lines $((${before[$log]} + 2)) "$D/$log"
+	done
+	for n; do
+		cid=$(tail -n 1 "$D/pins$n") file=$(tail -n 1 "$D/files$n")
+		for other; do
+			wait_for 60 ours_has "$other" "${cid% *}"
+			wait_for 60 test -e "$(files "$other")/team/${file%:*}"
+		done
+	done
+}
+
+# has_all_writes N: whether host N has each acknowledged write, with its content in its own Kubo. Prints what it lacks.
+has_all_writes() {
+	local cid copy=$D/team$1
+	! sort "$D"/pins? | comm -23 - <(jq -r '"\(.cid) \(.name)"' "$(mnt "$1")/state/export" | sort) | grep . || return
+	! sort "$D"/files? | comm -23 - <(lines_in "$(files "$1")/team") | grep . || return
+	kubo_on "$1" 'pin/ls?type=recursive' >"$D/pinned" || return
+	while read -r cid _; do
+		grep -qF "$cid" "$D/pinned" || { echo "$cid is not pinned" && return 1; }
+	done < <(cat "$D"/pins?)
+	rm -rf "$copy"
+	ipfs_on "$1" --offline get -o "$copy" "$(present "$1" team .cid)" && diff -r "$copy" "$(files "$1")/team"
+}
+
+@test "three peers of the latest release are upgraded one by one under writes, and lose nothing" {
+	local n running
+	local -a writers=()
+	members=(1 2 3) D=$BATS_TEST_TMPDIR
+	kubo_hosts 3
+	for n in "${members[@]}"; do
+		PINFS=$(release_program) ours_init "$n" "$connect_soon"
+		[ "$n" = 1 ] || peers_know "$n" 1
+		PINFS=$(release_program) ours_start "$n"
+	done
+	wait_for 60 are_connected 1 2 3
+	share team plan:old
+	for n in "${members[@]}"; do
+		touch "$D/pins$n" "$D/files$n"
+		keep_writing "$n" >"$BATS_FILE_TMPDIR/writer$n.log" 2>&1 3>&- &
+		writers+=($!)
+		echo $! >"$BATS_FILE_TMPDIR/writer$n.pid"
+	done
+	await_writes 1 2 3
+
+	for n in "${members[@]}"; do
+		stage "host $n is stopped, and the others go on"
+		pinfs_stop "$(mnt "$n")"
+		read -ra running <<<"${members[*]/$n/}"
+		await_writes "${running[@]}"
+
+		stage "host $n starts with this build"
+		ours_start "$n"
+		await_writes 1 2 3
+	done
+
+	stage "each host has all acknowledged writes"
+	touch "$D/stop"
+	wait "${writers[@]}"
+	rm "$BATS_FILE_TMPDIR"/writer?.pid
+	for n in "${members[@]}"; do
+		timeout $((60 * PINFS_SLOW)) sync "$(files "$n")/team"
+	done
+	wait_for 120 is_settled team 1 2 3
+	for n in "${members[@]}"; do
+		wait_for 60 has_all_writes "$n" || has_all_writes "$n"
+		[ "$(<"$(files "$n")/team/plan")" = old ]
+		[ ! -s "$(mnt "$n")/status/conflicts" ]
+	done
+}
