@@ -245,7 +245,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"the one{end} of this private cluster, so the two exchange no content",
 		{ { ": ",
 		    "copy {kubo_key:word} to its repository, and take the other steps of "
-		    "\"A Kubo that pinfs has not set up\" in docs/kubo.md" },
+		    "docs/kubo.md#a-kubo-that-pinfs-has-not-set-up" },
 		  { "; ", "if that peer is a pinfs, run there instead: {@private}",
 		    .when = "derived_key" },
 		  { "; ", "to open the Kubo of this peer instead, which {harm}, run here: {@public}",
