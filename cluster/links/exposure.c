@@ -127,7 +127,8 @@ int exposure_new(struct cluster *cluster)
 	if (!exposure)
 		return -ENOMEM;
 	pthread_mutex_init(&exposure->lock, NULL);
-	judge(cluster);
+	/* Under ./run, the start prints the choice itself. */
+	exposure->is_logged = judge(cluster) == PRIVACY_EXPOSED && program_started_by_run();
 	return 0;
 }
 

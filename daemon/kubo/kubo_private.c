@@ -61,16 +61,21 @@ static void print_steps(const struct config *config, const struct kubo_access *a
 
 	format_ipfs(repository, ipfs);
 	quote_shell(repository->s, folder, sizeof(folder));
-	quote_print(stdout,
-		    "Kubo is not private yet: pinfs has not created %s, and does not change it.",
+	quote_print(stdout, "Kubo is not private yet. %s is your own, so only you change it.",
 		    repository->s);
 	if (open->network)
-		puts("A private Kubo leaves the public IPFS network, with all of its content.");
+		quote_print(
+		    stdout,
+		    "A private Kubo keeps your other content, but neither offers it to the "
+		    "public IPFS network, nor fetches from there. For the way back, run: %s",
+		    program_public_command());
 	if (open->proxy)
 		puts(
 		    "HTTP clients of other accounts and machines will need a password, because the "
 		    "IPFS proxy would give them all files.");
-	puts("Stop pinfs and Kubo, run all of these commands, and start both again:");
+	quote_print(stdout,
+		    "Stop pinfs and Kubo%s, run all of these commands, and start both again:",
+		    program_started_by_run() ? " (Ctrl-C where ./run runs)" : "");
 	quote_print(stdout, "    chmod 700 %s", folder);
 	if (open->network) {
 		quote_print(stdout, "    %s config profile apply autoconf-off", ipfs);

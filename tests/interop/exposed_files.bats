@@ -104,7 +104,7 @@ account_reads() {
 	stage "the printed steps"
 	stop alice
 	at alice "$steps"
-	start alice ./run ''
+	start alice ./run 'Kubo is private: ...'
 	at alice 'echo later >~/pinfs/files/tax/more; sync ~/pinfs/files/tax'
 	cid=$(tax_cid alice)
 	fails node_reads "$cid"
