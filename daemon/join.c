@@ -18,6 +18,7 @@
 #include "daemon/handshake.h"
 #include "daemon/init.h"
 #include "daemon/known_peers.h"
+#include "daemon/kubo/kubo_socket.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/unstored.h"
@@ -271,14 +272,21 @@ static void print_reached(const struct join *join, const struct handshake *membe
 /* Whether this machine was private or has files, and its user has not chosen to publish them. */
 static bool has_private_content(const struct join *join)
 {
-	const struct config *config = join->config;
+	struct config *config = join->config;
 	struct privacy_facts facts;
+	struct kubo_socket socket;
 
 	if (!config)
 		return false;
+	kubo_socket_resolve(config, &socket);
 	facts = exposure_read(config->folder, &config->cluster, &config->kubo);
-	return !privacy_chose_public(&facts) &&
-	       (facts.stored == PRIVACY_PRIVATE || content_was_used(join->data_folder));
+	if (privacy_chose_public(&facts))
+		return false;
+	/* A peer that has run only for a moment has not stored its mode. */
+	if (facts.stored == PRIVACY_UNSAID && facts.key == SWARM_KEY_SET &&
+	    facts.key_follows_mode && !path_lacks(join->data_folder, "data.mdb"))
+		return true;
+	return facts.stored == PRIVACY_PRIVATE || content_was_used(join->data_folder);
 }
 
 /* The invitation can be older than the mode of the cluster, so the member's Kubo counts too. */

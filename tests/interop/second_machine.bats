@@ -266,8 +266,12 @@ invites_unlike() {
 	at 1 "PATH=${PINFS%/*}:\$PATH ${project@Q}/packages/pinfs-kubo public"
 	wait_for 40 at 1 'grep quic pinfs/ipfs/id.json'
 	run -1 at 2 "${PINFS@Q} --init $old"
-	[[ $output == *"says that the cluster is private"*"Nothing was changed"* ]]
+	[[ $output == *"is not private"*"first run here: pinfs-kubo public"*"Nothing was changed"* ]]
+
+	stage "a new invitation needs the choice of the user too"
 	wait_for 40 invites_unlike 1 "$old"
+	run -1 at 2 "${PINFS@Q} --init $(invitation 1)"
+	at 2 "PATH=${PINFS%/*}:\$PATH ${project@Q}/packages/pinfs-kubo public"
 	run -0 at 2 "${PINFS@Q} --init $(invitation 1)"
 	[[ $output == *"The cluster is not private"* ]]
 }
