@@ -132,6 +132,7 @@ syncs_for_pins() {
 	cp "$IPFS_PATH/datastore_spec" "$HOME/spec"
 	ipfs config Addresses.API /ip4/127.0.0.1/tcp/5001
 	start_both
+	choose_public "$HOME/.ipfs-cluster"
 	store notes
 	cmp "$HOME/spec" "$IPFS_PATH/datastore_spec"
 	run ! has_flag_in_memory

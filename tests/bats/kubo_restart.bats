@@ -253,6 +253,7 @@ has_pinned() {
 	wait_for 60 has_problem "is damaged.* Stop Kubo, run"
 	fails ls "$HOME"/.ipfs/datastore.*
 	eval "$(jq -r '.[] | select(.kind == "kubo_pins_damaged").remedies[0].command' "$HOME/pinfs/health/problems.json")"
+	choose_public "$HOME/.ipfs-cluster"
 	stores first
 }
 

@@ -56,6 +56,7 @@ holders_unpack() {
 		kubo_end "$n"
 		rm -r "$(cfg "$n")" "$(repository "$n")"
 		mv "$at/peer$n" "$(cfg "$n")"
+		choose_public "$(cfg "$n")"
 		mv "$at/kubo$n" "$(repository "$n")"
 		host_kubo "$n"
 	done
