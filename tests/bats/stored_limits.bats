@@ -248,6 +248,7 @@ without_descriptors() {
 	daemon_fresh
 	mkdir "$F/notes" "$D/notes"
 	exec 4>>"$F/notes/list"
+	sync "$F/notes/list" # The first segment of the log causes a sync, which must not cover the next write.
 	echo milk | tee "$D/notes/list" >&4
 	without_descriptors refused "Too many open files" perl -MIO::Handle -e 'open my $file, ">&=", 4; $file->sync or die "$!\n"'
 	why_says "too many open files to sync"
