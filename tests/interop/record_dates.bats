@@ -33,7 +33,7 @@ teardown() {
 set_clocks() {
 	local n
 	for n in 1 2; do
-		disturb "$n" $(($1 * DAY - ${since_recording:-0})) 0 $(($2 * DAY))
+		disturb "$n" $(($1 * DAY - ${since_recording:-0})) 0 0 $(($2 * DAY))
 	done
 }
 

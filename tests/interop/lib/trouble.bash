@@ -16,12 +16,12 @@ troubled() {
 	echo "$file"
 }
 
-# disturb N SECONDS MILLISECONDS [SECONDS]: on host N, advances the clock by SECONDS, delays each sync by
-# MILLISECONDS, and advances the monotonic clock by the last SECONDS.
+# disturb N SECONDS MILLISECONDS [SKIPPED [SUSPENDED]]: on host N, advances the clock by SECONDS, delays each sync by
+# MILLISECONDS, advances the monotonic clock by SKIPPED seconds, and adds SUSPENDED seconds to the time since the boot.
 disturb() {
 	local file
 	file=$(mnt "$1").trouble
-	echo "$2 $3 ${4:-0}" >"$file.new"
+	echo "$2 $3 ${4:-0} ${5:-0}" >"$file.new"
 	mv "$file.new" "$file"
 }
 

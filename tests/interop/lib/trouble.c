@@ -1,8 +1,9 @@
 /*
  * A library to preload: makes the clock of a program jump and its disk slow, as the file $TROUBLE
- * says while the program runs. The file has three numbers: seconds to add to the time of day, like
+ * says while the program runs. The file has four numbers: seconds to add to the time of day, like
  * a corrected clock; milliseconds to add to each sync; seconds to add to the monotonic clock, to
- * skip waits of minutes (this number may only grow).
+ * skip waits of minutes (this number may only grow); seconds of suspension, which only the clock
+ * since the boot counts.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -17,13 +18,13 @@ static long trouble(int which)
 {
 	const char *file = getenv("TROUBLE");
 	int fd = file ? open(file, O_RDONLY | O_CLOEXEC) : -1;
-	long all[3] = { 0, 0, 0 };
+	long all[4] = { 0, 0, 0, 0 };
 	char text[64] = "";
 
 	if (fd < 0)
 		return 0;
 	if (read(fd, text, sizeof(text) - 1) > 0)
-		sscanf(text, "%ld %ld %ld", &all[0], &all[1], &all[2]);
+		sscanf(text, "%ld %ld %ld %ld", &all[0], &all[1], &all[2], &all[3]);
 	close(fd);
 	return all[which];
 }
@@ -37,6 +38,8 @@ int clock_gettime(clockid_t clock, struct timespec *t)
 	if (r == 0 && (clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ||
 		       clock == CLOCK_BOOTTIME))
 		t->tv_sec += trouble(2);
+	if (r == 0 && clock == CLOCK_BOOTTIME)
+		t->tv_sec += trouble(3);
 	return r;
 }
 
