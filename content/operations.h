@@ -22,7 +22,7 @@
  *   -ETIMEDOUT      no reachable IPFS node has the content, or Kubo hangs;
  *   -ECONNREFUSED   (or another network error) Kubo does not run;
  *   -ESTALE         the node is outdated, and its name must be looked up again;
- *   -EROFS          this peer can never store a change, or takes no new content (task_may_add);
+ *   -EROFS          task_may_change or task_may_add refuses the change;
  *   -EINTR          task->interrupted is set;
  *   -ESHUTDOWN      the peer is stopping;
  *   another -errno  as for the corresponding system call. task->error may explain any error.

@@ -46,9 +46,8 @@ int task_may_change(struct content_task *task)
 int task_may_add(struct content_task *task)
 {
 	const struct content_cluster *cluster = &task->content->cluster;
-	const int r = task_may_change(task);
 
-	return r < 0 || !cluster->may_add ? r : cluster->may_add(cluster->arg, &task->error);
+	return cluster->may_add ? cluster->may_add(cluster->arg, &task->error) : 0;
 }
 
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms)

@@ -312,7 +312,9 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 		return -ESTALE;
 	if (node_is_generated(node))
 		return reads ? open_generated(task, node, open, opened) : -EACCES;
-	r = reads ? 0 : task_may_add(task);
+	r = reads ? 0 : task_may_change(task);
+	if (r == 0 && !reads)
+		r = task_may_add(task);
 	if (r == 0)
 		r = sync_await_in_open(task, flags, &open->unstored);
 	if (r == 0 && (reads || (missing_is_stand_in(node) && !(flags & O_TRUNC))))
