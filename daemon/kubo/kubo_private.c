@@ -131,13 +131,13 @@ static bool advise(struct config *config)
 	key = swarm_key_read(repository->path.s, INT64_MAX);
 	open.network = !privacy_keys_match(&key, &derived);
 	open.gateway = kubo_local_gateway(repository) != KUBO_NO_GATEWAY;
-	/* The running Kubo has only a key that is older than its start. */
-	if (!open.network && repository->runs)
-		key = swarm_key_read(repository->path.s, kubo_disk_started_ns(&repository->path));
 	if (open.network || open.gateway || open.port || open.proxy) {
 		print_steps(config, &access, &open);
 		return false;
 	}
+	/* A running Kubo uses the key only if that is older than its start. */
+	if (repository->runs)
+		key = swarm_key_read(repository->path.s, kubo_disk_started_ns(&repository->path));
 	puts(key.state == SWARM_KEY_SET
 		 ? "Kubo is private: it exchanges content only with your cluster"
 		 : "The running Kubo has not changed yet. It becomes private when you restart it");

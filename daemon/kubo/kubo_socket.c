@@ -269,12 +269,14 @@ const char *kubo_socket_explain(const struct config *config, const struct kubo_a
 
 bool kubo_socket_is_open(const struct config *config, const struct kubo_access *access)
 {
+	const enum kubo_opening opening = kubo_rules_opening(access);
+
 	if ((config->kubo.auth_secret && *config->kubo.auth_secret) ||
 	    multiaddr_first(&config->kubo.node_multiaddress) == MULTIADDR_UNIX)
 		return false;
-	if (kubo_rules_opening(access) == KUBO_OPEN_OF_USER)
+	if (opening == KUBO_OPEN_OF_USER)
 		return !kubo_rules_uses_socket(access);
-	if (kubo_rules_opening(access) != KUBO_CLOSED)
+	if (opening != KUBO_CLOSED)
 		return true;
 	return access->repository.exists && !kubo_rules_uses_socket(access);
 }

@@ -249,7 +249,7 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		  { "; ", "if that peer is a pinfs, run there instead: {@private}",
 		    .when = "derived_key" },
 		  { "; ", "to open the Kubo of this peer instead, which {harm}, run here: {@public}",
-		    .when = "keyless", PUBLISHES } },
+		    .unless = "other_key", PUBLISHES } },
 		.meaning = "This peer's Kubo is private, and that of another peer has no key or "
 			   "another one, so the two exchange no content. If that peer does not "
 			   "report its key, like `ipfs-cluster-service`, pinfs infers the cause "
