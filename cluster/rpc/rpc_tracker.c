@@ -29,9 +29,9 @@
 
 /* ---- Status ---- */
 
-/* The caller ignores the choices of a peer that it does not trust, such as a follower. It would
- * wait forever for this peer's copy before it releases its own, but it does not wait for a holder
- * that has given up (confirm.h). */
+/* A peer ignores the choices of a peer that it does not trust, such as a follower. So it would wait
+ * forever for this peer's copy before it releases its own. This function reports the pin as failed
+ * for good, because a handover does not wait for such a holder (confirm.h). */
 static void give_up_if_declined(const struct rpc_status *st, struct rpc_pin_info *info)
 {
 	if (info->status != STATUS_REMOTE ||

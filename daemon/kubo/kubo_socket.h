@@ -3,8 +3,8 @@
  * that it has created at a Unix socket in that repository, which only the owner can enter.
  *
  * service.json keeps Kubo's default address, which then stands for that socket. So the file also
- * suits a repository that has moved. A peer resolves the address once, at its
- * start. kubo_rules.h has the decisions, and this module collects their facts and explains them.
+ * suits a repository that has moved. A peer resolves the address once, at its start. kubo_rules.h
+ * has the decisions, and this module collects their facts and explains them.
  *
  * The functions block. Call them on the main thread, while the configuration may still change.
  */

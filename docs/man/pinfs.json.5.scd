@@ -338,7 +338,7 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	With "mount", local users without a password have the same rights over HTTP
 	as in the mount. With "all", all clients may do everything. "", as in the
 	configuration of *ipfs-cluster-service*, is "all" for the routes of that
-	program, with a warning, and "mount" for those that *pinfs* adds.
+	program, with a warning, and "mount" for the routes that *pinfs* adds.
 
 *merge* = true
 	With true, the changes of several peers to one folder of _files/_ are

@@ -228,7 +228,7 @@ relink() {
 	wait_for 20 is_done
 }
 
-# continues_plan COMMIT: checks that the daily backups of that release, which has made them on two days, go on.
+# continues_plan COMMIT: checks that this build continues the daily backups that that release has made on two days.
 continues_plan() {
 	local day first
 	zstd -dcq "$project/tests/stores/schema3-$1/daily.tzst" | tar --warning=no-timestamp -xf -

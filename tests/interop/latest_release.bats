@@ -183,7 +183,7 @@ has_all_writes() {
 	await_writes 1 2 3
 
 	for n in "${members[@]}"; do
-		stage "host $n is stopped, and the others go on"
+		stage "host $n is stopped, and the other hosts continue"
 		pinfs_stop "$(mnt "$n")"
 		read -ra running <<<"${members[*]/$n/}"
 		await_writes "${running[@]}"

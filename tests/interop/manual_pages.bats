@@ -106,7 +106,7 @@ lacks_pin() {
 	local page=docs/man/pinfs-tree.7.scd one=bafkqaa3pnzsq two=bafkqaa3uo5xq broken=bafyaablimvwgy3y
 	start alice ./run ''
 	start bob "$(at alice 'tail -n 1 ~/pinfs/peers/invite')" 'Joined: ...'
-	# The top of the mount takes no other files, so those that the examples name are in the home folder.
+	# No file can be created in the root of the mount, so the files of the examples are in the home folder.
 	at alice "cd ~/pinfs; CID=$one; printf '%s\n' $one $two >~/cids.txt"
 
 	section_open $page pins/

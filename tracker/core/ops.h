@@ -138,9 +138,9 @@ struct op_room {
 /* Which missing blocks a fetch passes, beside the known holes. */
 enum op_passing {
 	PASSES_NONE, /* The first one ends the fetch. */
-	/* It passes those that the members deny (repair.h), which Go peers do by sending nothing
-	 * for pin_timeout. The version is this peer's own and new, so a collection has probably
-	 * deleted any other, and the log sends that again. */
+	/* The fetch passes the blocks that the members deny (repair.h). A Go peer denies a block by
+	 * sending nothing for pin_timeout. The version is this peer's own and new, so a collection
+	 * has probably deleted any other missing block, which the log sends again. */
 	PASSES_DENIED,
 	PASSES_LATE, /* It passes those that do not arrive in time, and asks no member. */
 	PASSES_DENIED_OR_LATE,

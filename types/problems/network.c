@@ -197,11 +197,11 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"files/ takes no new content",
 		{ { ": ", "to make Kubo private, run on every machine: {command}",
 		    .command = "{@private}" },
-		  { "; ", "to go on as it is, which {harm}, run: {command}",
+		  { "; ", "to keep Kubo public instead, which {harm}, run: {command}",
 		    .command = "{@public}", PUBLISHES } },
-		.meaning = "The cluster has folders, this peer's Kubo has no key, and nobody has "
-			   "chosen that on this machine. Usually that Kubo is older than pinfs, or "
-			   "the machine has joined a public cluster.",
+		.meaning = "The cluster has folders, and this peer's Kubo has no key, but the user "
+			   "has not chosen a public Kubo on this machine. Usually the user had that "
+			   "Kubo before pinfs, or the machine has joined a public cluster.",
 		.see = "docs/kubo.md#who-can-read-the-content",
 	},
 	[PROBLEM_KUBO_WITHOUT_KEY] = {
